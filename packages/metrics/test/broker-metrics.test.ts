@@ -64,7 +64,7 @@ describe('expose', () => {
     return { time, metrics, renders: () => renders }
   }
 
-  it('answers all who ask within the time with one scrape, in both formats with the same numbers', async () => {
+  it('serves one scrape within the cache time, with the same values in both formats', async () => {
     const { time, metrics, renders } = cached(1_000)
     const all = await Promise.all(Array.from({ length: 10 }, () => metrics.expose(undefined)))
     metrics.cells.messagesProduced.add(5)
@@ -80,7 +80,7 @@ describe('expose', () => {
     expect(metrics.cells.metricsRender.child('openmetrics').count).toBe(1)
   })
 
-  it('makes each anew when nothing is to be kept', async () => {
+  it('renders every scrape if caching is disabled', async () => {
     const { metrics, renders } = cached(0)
     for (let i = 0; i < 3; i++) await metrics.expose(undefined)
     expect(renders()).toBe(3)
@@ -99,7 +99,7 @@ describe('render', () => {
     expect(values.get('streambus_produce_latency_seconds_sum')).toBe(7.0065)
   })
 
-  it('writes many series over several turns, as they were in one moment, and says once what each metric is', async () => {
+  it('renders a consistent snapshot over several turns, with one header per metric', async () => {
     const metrics = createBrokerMetrics(nodeClock)
     const family = metrics.cells.consumerGroupPartitionLag.blank(30_000)
     for (let i = 0; i < 25_000; i++) family.child('g', 't', String(i)).set(i)
@@ -125,7 +125,7 @@ describe('render', () => {
     expect(text.endsWith('\n')).toBe(true)
   })
 
-  it('keeps counter names when asked again and again', async () => {
+  it('keeps counter names across repeated scrapes', async () => {
     const metrics = createBrokerMetrics()
     metrics.cells.messagesProduced.add(3)
     await metrics.render()
@@ -156,7 +156,7 @@ describe('render', () => {
     expect(await metrics.render()).toContain('\nstreambus_topics 2\n')
   })
 
-  it('prepares for as long as it takes, then collects, and once for scrapes that arrive meanwhile', async () => {
+  it('awaits the preparations before it collects, once for concurrent scrapes', async () => {
     const metrics = createBrokerMetrics()
     const steps: string[] = []
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -174,7 +174,7 @@ describe('render', () => {
     expect(steps).toEqual(['prepare', 'prepared', 'collect'])
   })
 
-  it('counts its own series, and what got none, by metric', async () => {
+  it('counts its own series, and the dropped series by metric', async () => {
     const metrics = createBrokerMetrics()
     for (let i = 0; i < 502; i++) metrics.cells.consumerGroupLag.child(`g${i}`).add(1)
     metrics.cells.gcDuration.child('minor').observe(1)

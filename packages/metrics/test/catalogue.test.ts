@@ -52,7 +52,7 @@ describe('catalogue', () => {
     }
   })
 
-  it('has a correctly named twin for each of the six gauges that end in _total', () => {
+  it('has a correctly named alias for each of the six gauges that end in _total', () => {
     const names = new Set(definitions.map(({ name }) => name))
     const sinners = definitions
       .filter(({ name, type }) => type !== 'counter' && name.endsWith('_total'))

@@ -7,7 +7,7 @@ const bounds = fc
   .uniqueArray(fc.double({ min: 1e-6, max: 8, noNaN: true }), { maxLength: 12 })
   .map(list => list.toSorted((a, b) => a - b))
 
-describe('cells beside naive oracles', () => {
+describe('cells compared with naive models', () => {
   it('a counter is the sum of what was added', () => {
     fc.assert(
       fc.property(fc.array(fc.nat()), counts => {
@@ -50,7 +50,7 @@ describe('cells beside naive oracles', () => {
     }
   })
 
-  it('a summary gives nearest-rank quantiles of the values it looks at, and totals of all', () => {
+  it('a summary has nearest-rank quantiles of its window, and the count and sum of all values', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 1000 })), observed => {
         const summary = new Summary()
@@ -66,7 +66,7 @@ describe('cells beside naive oracles', () => {
     )
   })
 
-  it('a summary looks at the latest values only', () => {
+  it('the quantiles of a summary cover only the latest values', () => {
     const summary = new Summary()
     for (let value = 1; value <= 3 * SUMMARY_WINDOW; value++) summary.observe(value)
     expect(summary.quantiles([0, 1])).toEqual([2 * SUMMARY_WINDOW + 1, 3 * SUMMARY_WINDOW])

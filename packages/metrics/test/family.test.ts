@@ -39,7 +39,7 @@ describe('Family', () => {
     )
   })
 
-  it('adds what is gone to the overflow child, so that the sum over all does not fall', () => {
+  it('adds evicted children to the overflow child, so that the sum does not decrease', () => {
     const family = new Family(['group', 'reason'] as const, create, 4)
     const names = ['a', 'b', 'c', OVERFLOW_LABEL]
     fc.assert(
@@ -56,7 +56,7 @@ describe('Family', () => {
     )
   })
 
-  it('serves what was filled beside it once that is complete', () => {
+  it('serves a separately filled copy once it is complete', () => {
     const family = new Family(['topic'] as const, create, 1)
     family.child('old').add(1)
     const blank = family.blank(2)

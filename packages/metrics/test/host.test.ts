@@ -7,7 +7,7 @@ function files(contents: Readonly<Record<string, string>>): (path: string) => st
 }
 
 describe('readControlGroup', () => {
-  it('takes the smallest limit of the group and those around it, version 2', () => {
+  it('takes the smallest limit of the cgroup and its ancestors, in v2', () => {
     const read = files({
       '/proc/self/cgroup': '0::/kubepods/pod1/container\n',
       '/sys/fs/cgroup/kubepods/memory.max': '8000\n',
@@ -29,7 +29,7 @@ describe('readControlGroup', () => {
     expect(readControlGroup(read)).toEqual({ memoryBytesMax: 1000, cores: 0.5, throttledSeconds: null })
   })
 
-  it('reads version 1, where no limit is a very large one', () => {
+  it('reads cgroup v1, where a very large value means no limit', () => {
     const read = files({
       '/proc/self/cgroup': '11:memory:/a\n4:cpu,cpuacct:/b\n0::/\n',
       '/sys/fs/cgroup/memory/a/memory.limit_in_bytes': '9223372036854771712\n',
@@ -41,7 +41,7 @@ describe('readControlGroup', () => {
     expect(readControlGroup(read)).toEqual({ memoryBytesMax: 777, cores: null, throttledSeconds: 3 })
   })
 
-  it('finds how long a container of version 1 was throttled, whose own path is not to be seen in it', () => {
+  it('finds the throttled time of a v1 container whose own cgroup path is not visible', () => {
     const read = files({
       '/proc/self/cgroup': '11:memory:/docker/0a\n4:cpu,cpuacct:/docker/0a\n',
       '/sys/fs/cgroup/cpu/cpu.stat': 'nr_periods 9\nnr_throttled 3\nthrottled_time 1500000000\n'
@@ -49,13 +49,13 @@ describe('readControlGroup', () => {
     expect(readControlGroup(read).throttledSeconds).toBe(1.5)
   })
 
-  it('knows no limits where nothing is told', () => {
+  it('reports no limits without cgroup files', () => {
     expect(readControlGroup(() => null)).toEqual({ memoryBytesMax: null, cores: null, throttledSeconds: null })
   })
 })
 
 describe('observeHost', () => {
-  it('shows what the kernel says of the process, and the machine where no limit is smaller', () => {
+  it('reports the values of the kernel, and the capacity of the machine if no limit is lower', () => {
     const metrics = createBrokerMetrics()
     const { cells } = metrics
     const read = files({

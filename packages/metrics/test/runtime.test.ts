@@ -4,7 +4,7 @@ import { createBrokerMetrics } from '../src/broker-metrics.ts'
 import { RuntimeMonitor } from '../src/runtime.ts'
 import { parseScrape } from './support/text-format.ts'
 
-/** A clock that only moves when told, with at most one timer. */
+/** A manual clock with at most one timer. */
 class ManualClock implements Clock {
   nowMs = 0
   pending: { dueMs: number; run: () => void } | null = null
@@ -50,7 +50,7 @@ describe('RuntimeMonitor', () => {
     if (process.platform === 'linux') expect(values.get('process_virtual_memory_bytes')).toBeGreaterThan(1e6)
   })
 
-  it('has started once, however often it is asked', async () => {
+  it('reports the same start time at every scrape', async () => {
     const { clock, metrics } = setup()
     const started = async (): Promise<number | undefined> =>
       parseScrape(await metrics.render()).values.get('process_start_time_seconds')
@@ -60,7 +60,7 @@ describe('RuntimeMonitor', () => {
     expect(await started()).toBe(first)
   })
 
-  it('counts how late its timer fires, whoever scrapes', async () => {
+  it('measures the event loop delay independently of scrapes', async () => {
     const { clock, monitor, metrics } = setup()
     monitor.start()
     clock.fire(0)
@@ -81,7 +81,7 @@ describe('RuntimeMonitor', () => {
     expect(clock.pending).toBeNull()
   })
 
-  it('repeats delays of the last seconds and memory under the names of other software', async () => {
+  it('copies recent delays and memory usage to the compatibility names', async () => {
     const { clock, monitor, metrics } = setup()
     const { cells } = metrics
     monitor.start()
@@ -97,7 +97,7 @@ describe('RuntimeMonitor', () => {
     expect(cells.eventLoopDelay.count).toBe(350)
   })
 
-  it('tells the heap by space, and what keeps the event loop alive, as it is now', async () => {
+  it('reports the current heap by space, and the active resources', async () => {
     const { metrics } = setup()
     const { cells } = metrics
     await metrics.refresh()

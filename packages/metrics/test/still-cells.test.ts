@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createBrokerMetrics } from '../src/broker-metrics.ts'
 import { RuntimeMonitor } from '../src/runtime.ts'
 
-test('cells of metrics that are off stay at zero, whoever reports to them', async () => {
+test('disabled metrics stay at zero', async () => {
   const { cells, isEnabled } = createBrokerMetrics(null, false)
   expect(isEnabled).toBe(false)
   cells.messagesProduced.value += 3
@@ -24,7 +24,7 @@ test('cells of metrics that are off stay at zero, whoever reports to them', asyn
   ])
 })
 
-test('the runtime is not watched then', () => {
+test('the runtime is not monitored while metrics are disabled', () => {
   const timers: unknown[] = []
   const clock = {
     monotonicMs: () => 0,

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Compressed, takesGzip } from '../../src/http/body.ts'
 
-test('what was compressed is what was given, and done once for all who ask for the same', async () => {
+test('gzip round-trips, and the same text is compressed only once', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 8 }), async pieces => {
       const compressed = new Compressed()
@@ -16,7 +16,7 @@ test('what was compressed is what was given, and done once for all who ask for t
   )
 })
 
-test('others have their turns while something large is compressed', async () => {
+test('compressing a large text does not block the event loop', async () => {
   const pieces = Array.from({ length: 20 }, (_, i) => `${i} `.repeat(50_000))
   let turns = 0
   const count = (): void => {

@@ -22,7 +22,7 @@ class FakeSocket extends EventEmitter {
 type Step = { readonly kind: 'add' } | { readonly kind: 'began' | 'ended' | 'closed'; readonly at: number }
 
 describe('AdminConnections', () => {
-  it('closes for a new one the idle one that was used longest ago, else the new one: as a simple list says', () => {
+  it('evicts the least recently used idle connection, or else the new one, like a reference model', () => {
     const at = fc.nat({ max: 5 })
     const step: fc.Arbitrary<Step> = fc.oneof(
       fc.constant({ kind: 'add' as const }),
@@ -75,20 +75,20 @@ async function idleConnections(port: number, count: number): Promise<net.Socket[
   return sockets
 }
 
-describe('silent connections', () => {
-  it('beyond the limit leave room for liveness, and are told of', async () => {
+describe('idle connections', () => {
+  it('beyond the limit do not block the liveness probe, and are logged', async () => {
     const admin = await startServer()
     const sockets = await idleConnections(admin.port, 400)
     const answer = await fetch(`${admin.url}/health/live`)
     expect(answer.status).toBe(200)
     expect(admin.lines.filter(({ fields }) => fields['event'] === 'admin_connections_full').length).toBeGreaterThan(0)
-    // 256 find room; so does the one that asks.
+    // 256 connections fit, and so does the probe.
     expect(admin.metrics.cells.httpRateLimited.child('connections').value).toBe(400 - 256 + 1)
     for (const socket of sockets) socket.destroy()
     await admin.server.stop(0)
   })
 
-  it('do not cost those their answer who wait for one', async () => {
+  it('do not evict connections that wait for a response', async () => {
     const { held, release } = heldRoute()
     const admin = await startServer([held], [], 0, { limits: { connections: 4 } })
     const waiting = fetch(`${admin.url}/held`)
@@ -101,7 +101,7 @@ describe('silent connections', () => {
     await admin.server.stop(0)
   })
 
-  it('nor do requests beyond what may be under way, which are refused and counted', async () => {
+  it('nor do requests beyond the in-flight limit, which are rejected and counted', async () => {
     const { held, release } = heldRoute()
     const admin = await startServer([held], [], 0, { limits: { inFlight: 1 } })
     const waiting = fetch(`${admin.url}/held`)
@@ -116,7 +116,7 @@ describe('silent connections', () => {
   it.each([
     ['nothing', ''],
     ['half of their headers', 'GET / HTTP/1.1\r\nHost: x\r\n']
-  ])('that send %s are answered 408 in time and closed, also when they do not close their end', async (_, bytes) => {
+  ])('that send %s get a 408 in time and are closed, even if the client stays connected', async (_, bytes) => {
     const admin = await startServer([], [], 0, { limits: { headersMs: 100, checkMs: 20 } })
     const [socket] = await idleConnections(admin.port, 1)
     if (bytes !== '') socket?.write(bytes)
@@ -124,7 +124,7 @@ describe('silent connections', () => {
     socket?.on('data', chunk => (received += String(chunk)))
     const { cells } = admin.metrics
     await expect.poll(() => received).toMatch(/^HTTP\/1\.1 408 Request Timeout/)
-    // The client keeps its end open: the server's does not wait for it.
+    // The server does not wait for the client to close its side.
     await expect.poll(() => admin.server.connectionCount).toBe(0)
     expect(cells.httpRequestsInFlight.value).toBe(0)
     socket?.destroy()

@@ -4,7 +4,7 @@ import { type RunningServer, startServer, TOKEN } from './running-server.ts'
 let admin: RunningServer
 const get = (name: string, init: RequestInit = {}): Promise<Response> =>
   fetch(`${admin.url}/api/v1/diagnostics/${name}`, { ...init, headers: { Authorization: `Bearer ${TOKEN}` } })
-/** Nothing but a diagnosis that takes time has a timer on this clock. */
+/** Only a running diagnostic has a timer on this clock. */
 const underWay = (): Promise<void> => expect.poll(() => admin.clock.timerCount).toBeGreaterThan(0)
 
 beforeEach(async () => {
@@ -16,7 +16,7 @@ afterEach(() => admin.server.stop(0))
 const NAMES = ['event-loop', 'heap', 'cpu-profile', 'heap-snapshot']
 
 describe('diagnostics', () => {
-  it.each(NAMES)('%s is not for who has no token, and nobody’s where none is set', async name => {
+  it.each(NAMES)('%s requires a token, and is disabled if none is configured', async name => {
     expect((await fetch(`${admin.url}/api/v1/diagnostics/${name}`)).status).toBe(401)
     const open = await startServer()
     const response = await fetch(`${open.url}/api/v1/diagnostics/${name}`)
@@ -29,7 +29,7 @@ describe('diagnostics', () => {
     expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET'])
   })
 
-  it('event-loop watches for the time that is asked for', async () => {
+  it('event-loop measures for the requested time', async () => {
     const asked = get('event-loop?seconds=2')
     await underWay()
     admin.clock.advance(10)
@@ -69,7 +69,7 @@ describe('diagnostics', () => {
     expect(profile.samples.filter(id => names.get(id) === 'burn').length).toBeGreaterThan(5)
   })
 
-  it('heap-snapshot gives a snapshot, and frees the place for the next', async () => {
+  it('heap-snapshot returns a snapshot and releases the lock', async () => {
     for (let time = 0; time < 2; time++) {
       const response = await get('heap-snapshot')
       expect(response.headers.get('content-disposition')).toBe('attachment; filename="broker-1.heapsnapshot"')
@@ -92,7 +92,7 @@ describe('diagnostics', () => {
     await small.server.stop(0)
   })
 
-  it('run one at a time, and the place is free when a client goes away', async () => {
+  it('run one at a time, and a disconnect releases the lock', async () => {
     const leaving = new AbortController()
     const first = get('cpu-profile?seconds=60', { signal: leaving.signal })
     const outcome = expect(first).rejects.toThrow()
@@ -108,7 +108,7 @@ describe('diagnostics', () => {
     expect(admin.clock.timerCount).toBe(0)
   })
 
-  it.each(['0', '61', '1.5', '-1', 'x', ''])('refuses ?seconds=%s and says what it takes', async seconds => {
+  it.each(['0', '61', '1.5', '-1', 'x', ''])('rejects ?seconds=%s and states the valid range', async seconds => {
     const response = await get(`cpu-profile?seconds=${seconds}`)
     expect([response.status, await response.json()]).toMatchObject([
       400,
@@ -116,7 +116,7 @@ describe('diagnostics', () => {
     ])
   })
 
-  it('are logged with who asked, without the token', async () => {
+  it('are logged with the caller, without the token', async () => {
     await get('heap')
     const line = admin.lines.find(({ fields }) => fields['event'] === 'diagnosis')
     expect(line?.fields).toMatchObject({ diagnosis: 'heap', correlation_id: expect.stringMatching(/^[0-9a-f]{8}$/) })

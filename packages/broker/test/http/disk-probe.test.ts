@@ -19,7 +19,7 @@ test('writes and syncs a file of constant size, once a second at most, through o
   expect(disk.open('/data/.health', { readOnly: true }).sizeBytes()).toBe(32)
 })
 
-test('while a sync does not end nothing more is written, everybody waits for the same, and the time is told', async () => {
+test('while an fsync hangs, callers share it, nothing more is written, and its age is reported', async () => {
   const { disk, clock, probe } = setup()
   const release = disk.stallSyncs('.health')
   const waiting = [probe.probe('/data'), probe.probe('/data')]
@@ -32,7 +32,7 @@ test('while a sync does not end nothing more is written, everybody waits for the
   expect(probe.runningMs('/data', clock.monotonicMs())).toBe(0)
 })
 
-test('tells what went wrong at opening, writing and syncing, and begins anew with a file opened again', async () => {
+test('reports errors of open, write and fsync, and then reopens the file', async () => {
   for (const operation of ['open', 'write', 'sync'] as const) {
     const { disk, clock, probe } = setup()
     disk.failNext(operation, { code: 'EIO', path: '.health' })

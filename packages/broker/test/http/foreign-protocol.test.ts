@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { recognise } from '../../src/http/client-errors.ts'
 
 describe('recognise', () => {
-  it('tells the first request of a Kafka client, at every version of ApiVersions', () => {
+  it('detects the first request of a Kafka client, at every version of ApiVersions', () => {
     const api = apis.apiVersions
     for (let version = api.versions.min; version <= api.versions.max; version++) {
       const body = { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '2.0' }
@@ -14,11 +14,11 @@ describe('recognise', () => {
     }
   })
 
-  it('tells a TLS handshake', () => {
+  it('detects a TLS handshake', () => {
     expect(recognise(Buffer.from('16030100c8010000c4', 'hex'))).toBe('tls')
   })
 
-  it('takes no text for Kafka', () => {
+  it('does not mistake text for Kafka', () => {
     expect(recognise(Buffer.from('GET / HTTP/1.1\r\n\r\n'))).toBe('unknown')
     expect(recognise(Buffer.from('SSH-2.0-OpenSSH_9.6\r\n'))).toBe('unknown')
   })

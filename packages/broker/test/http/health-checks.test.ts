@@ -74,17 +74,17 @@ describe('brokerChecks', () => {
     }
   })
 
-  it('are not in error for what a restart of this broker cannot mend: a lost quorum', async () => {
+  it('do not report a lost quorum as an error, because a restart cannot fix it', async () => {
     const change = ({ view }: Fixture): void =>
       void (view.currentCluster = { ...view.currentCluster, controllerId: -1 })
     expect(await states(change)).toEqual({ ...ALL_OK, cluster: 'degraded' })
   })
 
-  it('warn of rules and users that nobody is asked for', async () => {
+  it('warn of ACLs and users that are not enforced', async () => {
     expect(await states(fixture => (fixture.gaps = ['there are rules']))).toEqual({ ...ALL_OK, access: 'warning' })
   })
 
-  it('need every listener open, and tell of connections near and at their limit', async () => {
+  it('require every listener to be open, and report connections near and at the limit', async () => {
     const fixture = new Fixture()
     const [listener] = fixture.view.currentListeners
     const network = (changes: object) => {
@@ -105,7 +105,7 @@ describe('brokerChecks', () => {
     expect(await fixture.run('network')).toMatchObject({ state: 'error', message: 'no listener is open' })
   })
 
-  it('tell of group state that is being loaded or cannot be read', async () => {
+  it('report group state that is loading or unreadable', async () => {
     const fixture = new Fixture()
     fixture.view.currentCoordinator = { shards: 50, loading: 2, failed: 1 }
     expect(await fixture.run('coordinator')).toEqual({
@@ -140,7 +140,7 @@ describe('the storage check', () => {
     expect(await storage([directory({ space: null })])).toMatchObject({ state: 'warning' })
   })
 
-  it('is in error while producers are refused or the disk is full, and says why', async () => {
+  it('is in error, with the reason, while writes are rejected or the disk is full', async () => {
     const refusal = '/data: an fsync has been pending for 31 s'
     expect(await storage([directory({ warning: 'slow', refusal })])).toEqual({ state: 'error', message: refusal })
     const space = { device: 'disk-1', totalBytes: 1_000, availableBytes: 9, inodes: null }
@@ -183,7 +183,7 @@ describe('the storage check', () => {
     expect(fixture.clock.timerCount).toBe(0)
   })
 
-  it('writes nothing where a sync is overdue already', async () => {
+  it('skips the test write in a directory with a stalled fsync', async () => {
     const fixture = new Fixture()
     const warning = '/data: an fsync has been pending for 6 s'
     expect(await storage([directory({ warning, isStalled: true }), gone], fixture)).toEqual({

@@ -16,7 +16,7 @@ const turn = (): Promise<void> => new Promise(resolve => void setImmediate(resol
 const passing = check('passing', () => OK)
 
 describe('Health', () => {
-  it('gives a check that hangs its time limit, and the others their result', async () => {
+  it('times out a hanging check, and returns the results of the others', async () => {
     const { clock, health, reports } = setup([passing, check('hanging', () => new Promise(() => {}))])
     const running = health.run()
     await expect.poll(() => reports.map(({ name }) => name)).toEqual(['passing'])
@@ -29,7 +29,7 @@ describe('Health', () => {
     ])
   })
 
-  it('holds nobody up twice for a check that hangs, does not run it again meanwhile, and hears when it ends', async () => {
+  it('neither awaits nor restarts a timed-out check until it completes', async () => {
     let runs = 0
     let end: (result: CheckResult) => void = () => {}
     const hanging = check('hanging', () => {
@@ -67,7 +67,7 @@ describe('Health', () => {
     expect(checks.map(({ message }) => message)).toEqual(['check failed: Error: boom', 'check failed: Error: boom'])
   })
 
-  it('runs checks once for callers that come together, and leaves no timer', async () => {
+  it('runs the checks once for concurrent callers, and leaves no timer', async () => {
     let runs = 0
     const { health, clock } = setup([check('counted', () => ({ state: 'ok', message: String(++runs) }))])
     await Promise.all([health.run(), health.run()])
@@ -91,7 +91,7 @@ describe('Health', () => {
     expect(checks.map(({ durationMs }) => durationMs)).toEqual([5, expect.any(Number), 7])
   })
 
-  it('is healthy with warnings and with what is degraded, and never with an error, whatever takes how long', async () => {
+  it('is healthy despite warnings and degraded checks, and never with an error, for any timing', async () => {
     const planned = fc.record({ state: fc.constantFrom(...CHECK_STATES), delayMs: fc.integer({ min: 0, max: 4_000 }) })
     const run = async (plan: readonly { state: CheckResult['state']; delayMs: number }[]): Promise<void> => {
       const { clock, health } = setup(
@@ -109,7 +109,7 @@ describe('Health', () => {
         for (let i = 0; i < 3; i++) await Promise.resolve()
       }
       const { isHealthy, checks } = await running
-      // The limit's timer is set before the check's own, so at the very limit it is too late.
+      // The timeout is scheduled before the check's own timer, so it wins a tie.
       const expected = plan.map(({ state, delayMs }) =>
         Math.max(100, Math.ceil(delayMs / 100) * 100) >= 2_000 ? 'error' : state
       )

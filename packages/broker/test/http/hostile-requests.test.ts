@@ -11,7 +11,7 @@ beforeAll(async () => {
 
 afterAll(() => admin.server.stop(0))
 
-/** Sends bytes and ends; resolves when the server has closed, with what it said. */
+/** Sends bytes and half-closes. Resolves with the response when the server has closed. */
 function exchange(bytes: Buffer): Promise<string> {
   const { promise, resolve } = Promise.withResolvers<string>()
   const socket = net.connect(admin.port, '127.0.0.1', () => socket.end(bytes))
@@ -69,7 +69,7 @@ const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 200 }).map(array => Buffer.from(array))
 )
 
-test('nothing that a client sends ends the server, counts as its failure or gets an answer that is no HTTP', async () => {
+test('no client input crashes the server, counts as a server error or gets an invalid HTTP response', async () => {
   await fc.assert(
     fc.asyncProperty(bytes, async sent => {
       const received = await exchange(sent)

@@ -34,7 +34,7 @@ interface Answer {
   readonly status: number
   readonly contentType: string
   readonly text: string
-  /** The client has it, or is gone. */
+  /** Ends the request, as a completed response or a disconnect does. */
   readonly end: () => void
 }
 
@@ -71,8 +71,8 @@ function groupOf(id: string, topics: readonly string[]): GroupLagView {
   return { ...base, partitions: topics.flatMap(name => base.partitions.map(each => ({ ...each, topic: name }))) }
 }
 
-describe('what is asked for', () => {
-  test('is there of every topic, internal ones included, in the order of the catalogue of what can be asked for', async () => {
+describe('a requested family', () => {
+  test('covers every topic, internal ones included, in catalogue order', async () => {
     const { view, ask } = rig()
     view.currentTopics = [many('__consumer_offsets', 1), many('a', 2)]
     const { status, contentType, text } = await ask(
@@ -103,7 +103,7 @@ describe('what is asked for', () => {
     expect([...names].sort()).toEqual(gauges.map(({ name }) => name).sort())
   })
 
-  test('comes as OpenMetrics for who prefers it', async () => {
+  test('is served as OpenMetrics if the client prefers it', async () => {
     const { view, ask } = rig()
     view.currentTopics = [topic('a')]
     const accept = 'application/openmetrics-text;version=1.0.0,text/plain;q=0.5'
@@ -113,7 +113,7 @@ describe('what is asked for', () => {
     expect(text.endsWith('# EOF\n')).toBe(true)
   })
 
-  test('can be named by how it begins, and narrowed to topics and groups, each as often as one likes', async () => {
+  test('can be selected by prefix, and filtered by any number of topics and groups', async () => {
     const { view, ask } = rig()
     view.currentTopics = ['orders', 'orders-eu', 'payments', 'x'].map(name => topic(name))
     view.groupLags = [groupOf('billing', ['orders', 'x']), groupOf('bi', ['x']), groupOf('audit', ['orders'])]
@@ -184,7 +184,7 @@ describe('numbers', () => {
   }
 })
 
-describe('refused, in words that say the way out:', () => {
+describe('rejects with a remedy:', () => {
   test.each([
     ['nothing', '', 'no_family', 'family is missing'],
     ['an empty family', 'family=', 'empty_value', 'family is empty'],
@@ -232,7 +232,7 @@ describe('refused, in words that say the way out:', () => {
     expect(body.families).toContain('streambus_consumer_group_partition_lag')
   })
 
-  test('more series than one answer may have', async () => {
+  test('more series than one response may have', async () => {
     const { view, ask } = rig(10)
     view.currentTopics = [many('a', 10)]
     expect((await ask('family=streambus_partition_end_offset')).status).toBe(200)
@@ -259,7 +259,7 @@ describe('refused, in words that say the way out:', () => {
     expect([status, JSON.parse(text)]).toEqual([404, expect.objectContaining({ error: 'metrics_off' })])
   })
 
-  test('a third answer while two are being sent', async () => {
+  test('a third request while two responses are being sent', async () => {
     const { ask, route } = rig()
     const query = 'family=streambus_topic_size_bytes'
     const [first] = [await asked(route, query), await asked(route, query)]
@@ -270,7 +270,7 @@ describe('refused, in words that say the way out:', () => {
   })
 })
 
-test('others have their turns while it is computed and while it is written', async () => {
+test('computing and writing the response does not block the event loop', async () => {
   const view = new FakeBrokerView()
   view.currentTopics = Array.from({ length: 40 }, (_, at) => many(`t${at}`, 100))
   const clock = new BusyClock(new ManualClock())

@@ -36,7 +36,7 @@ function promValue(text: string, name: string): number {
   return values.reduce((sum, value) => sum + value, 0)
 }
 
-/** Each path of the JSON, the metric it repeats, and how many of its units one of the metric's is. */
+/** Each JSON path, the metric that it mirrors, and the factor between their units. */
 const SAME: readonly (readonly [path: string, metric: string, unit?: number])[] = [
   ['uptime_seconds', 'streambus_broker_uptime_seconds'],
   ['num_active_handles', 'nodejs_active_resources'],
@@ -87,7 +87,7 @@ test('has the documented keys, each with the value of its metric at the same mom
   cells.connectionsThrottled.child('B').set(3)
   cells.goGcDuration.observe(0.004)
   cells.goGcDuration.observe(0.0025)
-  // The first one loads what writes it; from then on both share one look at everything.
+  // The first scrape loads the collectors. Afterwards both routes share one collection.
   await metrics.render()
   const [text, body] = await Promise.all([metrics.render(), read()])
   const flat = new Map(

@@ -30,7 +30,7 @@ describe('Router', () => {
     expect(pathOf('GET', '')).toBe('GET /')
   })
 
-  it('says which methods a path takes', () => {
+  it('lists the allowed methods of a path', () => {
     expect(router.find('DELETE', '/level')).toEqual({ kind: 'wrong-method', allow: ['PUT', 'GET', 'HEAD'] })
     expect(router.find('POST', '/topics/x')).toEqual({ kind: 'wrong-method', allow: ['GET', 'HEAD'] })
   })
@@ -51,7 +51,7 @@ describe('Router', () => {
     )
   })
 
-  it('refuses two routes with one pattern', () => {
+  it('rejects two routes with one pattern', () => {
     expect(() => new Router([route('GET', '/t/:a'), route('GET', '/t/:b')])).toThrow('pattern')
   })
 })

@@ -57,7 +57,7 @@ describe('GET /health', () => {
     })
   })
 
-  it('stays 200 and healthy for a warning and for what is degraded, and says what it is', async () => {
+  it('stays 200 and healthy for a warning or a degraded check, and shows its message', async () => {
     admin.view.currentDirectories = [directory({ warning: '/data: 1 of 100 bytes are free' })]
     expect(await getJson('/health')).toMatchObject({
       status: 'healthy',
@@ -70,7 +70,7 @@ describe('GET /health', () => {
     })
   })
 
-  it('shows all checks with the time they took, and who answers, when asked', async () => {
+  it('with ?verbose=1 shows all checks, their durations and the identity of the broker', async () => {
     admin.view.currentDirectories = [directory({ warning: '/data: 1 of 100 bytes are free' })]
     const ok = { status: 'ok', responseTime: 0 }
     expect(await getJson('/health?verbose=1')).toEqual({
@@ -94,7 +94,7 @@ describe('GET /health', () => {
     for (const off of ['0', 'false']) expect(await getJson(`/health?verbose=${off}`)).not.toHaveProperty('uptime')
   })
 
-  it('shows in its three checks what any of their parts has, errors first', async () => {
+  it('summarizes all checks in three groups, errors first', async () => {
     const [listener] = admin.view.currentListeners
     if (listener === undefined) throw new Error('a listener is needed')
     admin.view.currentListeners = [{ ...listener, isListening: false }]
@@ -128,7 +128,7 @@ describe('GET /api/v1/monitoring/health', () => {
     })
   })
 
-  it('is degraded with 200 and unhealthy with 503, and says why', async () => {
+  it('is degraded with 200 and unhealthy with 503, with the reason', async () => {
     admin.view.currentDirectories = [directory({ warning: 'low' })]
     const degraded = await get('/api/v1/monitoring/health')
     expect(degraded.status).toBe(200)
@@ -146,7 +146,7 @@ describe('GET /api/v1/monitoring/health', () => {
   })
 })
 
-/** The answer, and what streambus_ready says in a scrape behind it. */
+/** The response, and the value of streambus_ready in the next scrape. */
 async function readiness(path: string): Promise<unknown[]> {
   const response = await get(path)
   const scrape = await (await get('/metrics')).text()
@@ -154,7 +154,7 @@ async function readiness(path: string): Promise<unknown[]> {
 }
 
 describe('liveness and readiness', () => {
-  it.each(['/ready', '/health/ready'])('%s follows the life of the broker', async path => {
+  it.each(['/ready', '/health/ready'])('%s follows the status of the broker', async path => {
     const answers: unknown[] = []
     for (const status of ['starting', 'running', 'stopping'] as const) {
       admin.view.currentStatus = status
@@ -171,7 +171,7 @@ describe('liveness and readiness', () => {
     ])
   })
 
-  it('whoever asks for it hears that replicas are not in sync yet, until they were once', async () => {
+  it('?synced=1 fails until the replicas have been in the ISR once', async () => {
     const answers: unknown[] = []
     for (const behind of [3, 0, 1]) {
       admin.view.currentReplicas = { ...admin.view.currentReplicas, behind }
@@ -202,14 +202,14 @@ describe('liveness and readiness', () => {
     expect((await get('/health/ready')).status).toBe(200)
   })
 
-  it('a broker that refuses only producers is ready for consumers and for those who make room', async () => {
+  it('a broker that rejects only produce requests stays ready', async () => {
     admin.view.currentDirectories = [directory({ refusal: 'the disk is full' })]
     const degraded = { status: 'degraded', checks: { storage: 'the disk is full' } }
     expect(await readiness('/health/ready')).toEqual([200, degraded, 1])
     expect((await get('/health')).status).toBe(503)
   })
 
-  it('a start says how far the check of its logs is, and lists nothing before it is over', async () => {
+  it('a starting broker reports the progress of log recovery, and serves no lists', async () => {
     admin.view.currentStatus = 'starting'
     const [checkedSegments, checkedBytes] = [1, 50]
     admin.view.currentRecovery = [{ path: '/data', segments: 3, bytes: 200, checkedSegments, checkedBytes }]
@@ -234,7 +234,7 @@ describe('liveness and readiness', () => {
     expect(remaining.exec(await (await get('/metrics')).text())?.[1]).toBe('0')
   })
 
-  it('/health/live answers even while nothing else works', async () => {
+  it('/health/live responds even while nothing else works', async () => {
     admin.view.currentStatus = 'starting'
     expect((await get('/health/live')).status).toBe(200)
   })
@@ -256,7 +256,7 @@ describe('GET /api/v1/transactions', () => {
     partitions: new Map(state === 'Ongoing' ? [['t', new Set([0, 2])]] : [])
   })
 
-  it('lists ids page by page, with the age and the partitions of what is open', async () => {
+  it('lists ids page by page, with the age and the partitions of open transactions', async () => {
     admin.view.currentTransactions = [transaction('b', 'CompleteCommit'), transaction('a', 'Ongoing')]
     const first = { transactional_id: 'a', state: 'Ongoing', open_seconds: 60, partitions: { t: [0, 2] } }
     expect(await getJson('/api/v1/transactions?limit=1')).toMatchObject({
@@ -274,7 +274,7 @@ describe('GET /api/v1/transactions', () => {
     expect((await get('/api/v1/transactions?state=ongoing')).status).toBe(400)
   })
 
-  it('shows what hangs', async () => {
+  it('lists hanging transactions', async () => {
     const producer = { producerId: 9, producerEpoch: 0, coordinatorEpoch: 0 }
     const hanging = { topic: 't', partition: 1, ...producer, firstOffset: 5, lastTimestampMs: 0 }
     admin.view.currentHanging = Array.from({ length: 101 }, () => hanging)
@@ -319,14 +319,14 @@ describe('GET /metrics', () => {
     }
   })
 
-  it('is compressed for who takes gzip, and says that it depends on that', async () => {
+  it('is compressed if the client accepts gzip, and sets Vary', async () => {
     const plain = await get('/metrics', { headers: { 'Accept-Encoding': 'identity' } })
     const small = await get('/metrics', { headers: { 'Accept-Encoding': 'gzip' } })
     for (const { headers } of [plain, small]) expect(headers.get('vary')).toBe('Accept, Accept-Encoding')
     expect([plain.headers.get('content-encoding'), small.headers.get('content-encoding')]).toEqual([null, 'gzip'])
     const bytes = ({ headers }: Response): number => Number(headers.get('content-length'))
     expect(bytes(small)).toBeLessThan(bytes(plain) / 4)
-    // `fetch` has unpacked it.
+    // `fetch` has decompressed the body.
     const names = (text: string) => text.split('\n').map(line => line.replace(/ \S+$/, ''))
     const text = await small.text()
     expect(text.endsWith('\n')).toBe(true)
@@ -364,7 +364,7 @@ describe('log level', () => {
     ['debug'],
     [{ level: 'info', logger: 'Bad Name' }],
     [{ level: 'info', colour: 1 }]
-  ])('refuses %j and says what it takes', async body => {
+  ])('rejects %j and states the valid input', async body => {
     const response = await put('/api/v1/log-level', body)
     expect(response.status).toBe(400)
     expect(await response.json()).toMatchObject({ error: 'invalid_log_level', message: expect.any(String) })
@@ -388,7 +388,7 @@ describe('topics and cluster', () => {
     expect((await get('/api/v1/topics?limit=0')).status).toBe(400)
   })
 
-  it('describes one topic, also with a partition that is not here', async () => {
+  it('describes one topic, including a partition without a local replica', async () => {
     const away = { index: 1, leader: 2, leaderEpoch: 4, replicas: [2], isr: [2], local: null }
     const { partitions } = topic('orders')
     admin.view.currentTopics = [
@@ -448,7 +448,7 @@ describe('groups', () => {
     expect((await get('/api/v1/groups?limit=1001')).status).toBe(400)
   })
 
-  it('shows members, offsets and what happened; JSON has no infinity', async () => {
+  it('shows members, offsets and the timeline; infinity becomes null', async () => {
     admin.view.groupLags = [groupLag('g')]
     expect(await getJson('/api/v1/groups/g')).toMatchObject({
       group: 'g',

@@ -31,7 +31,7 @@ export interface RunningServer {
 
 export const TOKEN = 'test-token-0123456789'
 
-/** An admin server on a free port with a standing clock for what it shows and a real one for its work. */
+/** Starts an admin server on an ephemeral port. Responses use a manual clock, and timeouts the real one. */
 export async function startServer(
   extra: readonly Route[] = [],
   listed: readonly string[] = [],
@@ -106,7 +106,7 @@ export async function startServer(
   }
 }
 
-/** `GET /held`, which answers once it is released. */
+/** `GET /held`, which responds once it is released. */
 export function heldRoute(): { readonly held: Route; readonly release: () => void } {
   const { promise, resolve } = Promise.withResolvers<void>()
   const handle = async (): Promise<AdminResponse> => {

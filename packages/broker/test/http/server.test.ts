@@ -43,14 +43,14 @@ beforeEach(async () => {
 
 afterEach(() => admin.server.stop(0))
 
-/** An answer that notes at which turn each of its pieces was written. */
+/** A response that records the event loop turn in which each piece was written. */
 function recorded(turn: () => number): { response: ServerResponse; ends: number[] } {
   const ends: number[] = []
   const response = { setHeader() {}, write: () => ends.push(turn()), end() {}, destroyed: false }
   return { response: response as unknown as ServerResponse, ends }
 }
 
-/** Sends raw bytes and gives all that comes back until the server ends the connection. */
+/** Sends raw bytes, and returns everything received until the server closes the connection. */
 function exchange(bytes: string | Buffer): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>()
   const socket = net.connect(admin.port, '127.0.0.1')
@@ -66,7 +66,7 @@ function exchange(bytes: string | Buffer): Promise<string> {
 }
 
 describe('AdminServer', () => {
-  it('sends an answer in pieces whole, with its length, and not to HEAD', async () => {
+  it('sends all pieces of a response with its length, and no body for HEAD', async () => {
     const answer = await fetch(`${admin.url}/long`)
     expect(answer.headers.get('content-length')).toBe(String(Buffer.byteLength(PIECES.join(''))))
     expect(await answer.text()).toBe(PIECES.join(''))
@@ -75,7 +75,7 @@ describe('AdminServer', () => {
     expect(await head.text()).toBe('')
   })
 
-  it('sends one piece in a turn of the event loop, and others have theirs between them', async () => {
+  it('sends one piece per event loop turn', async () => {
     let turns = 0
     let isOver = false
     const turn = (): void => {
@@ -113,7 +113,7 @@ describe('AdminServer', () => {
     ])
   })
 
-  it('answers unknown paths and methods in JSON that says what there is', async () => {
+  it('responds to unknown paths and methods with JSON that lists the valid ones', async () => {
     const unknown = await fetch(`${admin.url}/metrix`)
     expect(unknown.status).toBe(404)
     expect(await unknown.json()).toMatchObject({
@@ -126,7 +126,7 @@ describe('AdminServer', () => {
     expect(await method.json()).toMatchObject({ error: 'method_not_allowed', allow: ['GET', 'HEAD'] })
   })
 
-  it('answers HEAD like GET without the body, and keeps the connection', async () => {
+  it('handles HEAD like GET without the body, and keeps the connection', async () => {
     const head = 'HEAD /health/live HTTP/1.1\r\nHost: x\r\n\r\n'
     const last = 'GET /health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'
     const received = await exchange(head + head + last)
@@ -135,7 +135,7 @@ describe('AdminServer', () => {
     expect(received.match(/"alive"/g)).toHaveLength(1)
   })
 
-  it('survives targets that no URL parser likes', async () => {
+  it('survives request targets that are not valid URLs', async () => {
     for (const target of ['//', '//[', 'http://[', '*', '/%', '/\\', '/?%', '/health?verbose=%']) {
       expect(await exchange(`GET ${target} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n`), target).toMatch(
         /^HTTP\/1\.1 \d/
@@ -156,7 +156,7 @@ describe('AdminServer', () => {
     })
   })
 
-  it('refuses bodies that are too long, no JSON, or of a type that a foreign page could send', async () => {
+  it('rejects bodies that are too long, are not JSON, or have a type that a cross-site page could send', async () => {
     const put = (body: string, type = 'application/json'): Promise<Response> =>
       fetch(`${admin.url}/api/v1/log-level`, { method: 'PUT', headers: { 'Content-Type': type }, body })
     expect((await put('{"level":"info"}', 'text/plain')).status).toBe(415)
@@ -167,7 +167,7 @@ describe('AdminServer', () => {
     expect(tooLong).toMatch(/^HTTP\/1\.1 413 /)
   })
 
-  it('logs of a request what is served here, and of its query the names only', async () => {
+  it('logs only known paths, and only the names of query parameters', async () => {
     await fetch(`${admin.url}/api/v1/topics?limit=pa55word&limit=2&token=pa55word`)
     await fetch(`${admin.url}/pa55word?x=pa55word`)
     await exchange('GET http://user:pa55word@host/ HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
@@ -180,7 +180,7 @@ describe('AdminServer', () => {
     expect(JSON.stringify(admin.lines)).not.toContain('pa55word')
   })
 
-  it('does not take a client that leaves within its body for an error of the broker', async () => {
+  it('does not log a disconnect during the request body as a server error', async () => {
     const socket = net.connect(admin.port, '127.0.0.1')
     const head =
       'PUT /api/v1/log-level HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{'
@@ -189,7 +189,7 @@ describe('AdminServer', () => {
     expect(admin.lines.filter(({ level }) => level === 'error')).toEqual([])
   })
 
-  it('refuses headers beyond its limit, and what is no HTTP, and counts both', async () => {
+  it('rejects and counts oversized headers and invalid HTTP', async () => {
     expect(await exchange(`GET / HTTP/1.1\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`)).toMatch(/^HTTP\/1\.1 431 /)
     for (let i = 0; i < 2; i++) expect(await exchange('BREW / HTTP/1.1\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 /)
     const { httpRequests } = admin.metrics.cells
@@ -208,7 +208,7 @@ describe('tokens', () => {
     headers: { 'Content-Type': 'application/json', ...(init.headers as Record<string, string>) }
   })
 
-  it('guard what not everybody may see and do, in one way for every route', async () => {
+  it('protect all restricted routes in the same way', async () => {
     const guarded = await startServer([secret], [TOKEN, 'another-token-0123'])
     try {
       const statusOf = async (path: string, init?: RequestInit) => (await fetch(guarded.url + path, init)).status
@@ -228,7 +228,7 @@ describe('tokens', () => {
     }
   })
 
-  it('are asked for in the words of RFC 6750, and no wrong one is logged', async () => {
+  it('are requested as in RFC 6750, and an invalid token is not logged', async () => {
     const guarded = await startServer([secret], [TOKEN])
     try {
       const response = await fetch(`${guarded.url}/secret`, bearer('wrong-token-987654321'))
@@ -245,7 +245,7 @@ describe('tokens', () => {
     }
   })
 
-  it('without any configured nobody may, and what is merely guarded is open', async () => {
+  it('if none is configured, token routes are disabled and token-if-set routes are open', async () => {
     const response = await fetch(`${admin.url}/api/v1/monitoring/metrics`, bearer(TOKEN))
     expect(response.status).toBe(403)
     expect(await response.json()).toMatchObject({ error: 'tokens_not_configured' })
@@ -253,7 +253,7 @@ describe('tokens', () => {
   })
 })
 
-describe('streamed answers', () => {
+describe('streamed responses', () => {
   let parts = 0
   let isClosed = false
   let wasAborted = false
@@ -287,14 +287,14 @@ describe('streamed answers', () => {
   })
   afterEach(() => streaming.server.stop(0))
 
-  it('come whole, with the id, and are counted by their bytes', async () => {
+  it('arrive complete, with the correlation id, and their bytes are counted', async () => {
     const response = await fetch(`${streaming.url}/streamed?parts=20`, { headers: { 'X-Correlation-ID': 'abc' } })
     expect(response.headers.get('x-correlation-id')).toBe('abc')
     expect((await response.text()).length).toBe(20 * 64 * 1024)
     await expect.poll(() => streaming.metrics.cells.httpResponseSize.sum).toBe(20 * 64 * 1024)
   })
 
-  it('stop being made when the client goes away, at the speed of the client', async () => {
+  it('apply backpressure, and stop when the client disconnects', async () => {
     const socket = net.connect(streaming.port, '127.0.0.1')
     socket.write('GET /streamed?parts=100000 HTTP/1.1\r\nHost: x\r\n\r\n')
     await new Promise(resolve => socket.once('data', resolve))
@@ -305,7 +305,7 @@ describe('streamed answers', () => {
     await expect.poll(() => streaming.metrics.cells.httpRequestsInFlight.value).toBe(0)
   })
 
-  it('that fail half-way are cut short, so that nobody takes them for whole', async () => {
+  it('that fail midway are aborted, so that the client sees the truncation', async () => {
     const response = await fetch(`${streaming.url}/streamed?parts=3`)
     await expect(response.text()).rejects.toThrow()
   })
@@ -317,7 +317,7 @@ describe('streamed answers', () => {
 })
 
 describe('too many requests', () => {
-  it('are refused with a hint when to try again, also when one client sends them without waiting', async () => {
+  it('are rejected with Retry-After, also if one client pipelines them', async () => {
     const { held, release: releaseHeld } = heldRoute()
     const flooded = await startServer([held])
     const { httpRequestsInFlight } = flooded.metrics.cells
@@ -346,7 +346,7 @@ describe('too many requests', () => {
 })
 
 describe('clients on the wrong port', () => {
-  it('tells a Kafka client in HTTP that this is HTTP and says, once, in the log where it belongs', async () => {
+  it('sends a Kafka client an HTTP error, and logs the right address once', async () => {
     const apiVersions = Buffer.from('0000001400120003000000010007726474657374000000', 'hex')
     const answer = await exchange(apiVersions)
     expect(answer).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*127\.0\.0\.1:9092/)
@@ -358,18 +358,18 @@ describe('clients on the wrong port', () => {
     expect(warnings[0]?.fields).toMatchObject({ event: 'wrong_port', protocol: 'kafka' })
   })
 
-  it('closes a TLS client and says so', async () => {
+  it('closes and logs a TLS connection', async () => {
     expect(await exchange(Buffer.from('16030100c8010000c40303', 'hex'))).toBe('')
     expect(admin.lines.at(-1)?.message).toContain('plain HTTP')
   })
 
-  it('answers other text with a 400 in JSON', async () => {
+  it('responds to other text with a 400 in JSON', async () => {
     expect(await exchange('HELO mail\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*"bad_request"/)
   })
 })
 
 describe('stop', () => {
-  it('lets a request under way finish, then refuses connections', async () => {
+  it('lets a request in flight finish, then refuses connections', async () => {
     const pending = fetch(`${admin.url}/slow`)
     await expect.poll(() => admin.metrics.cells.httpRequestsInFlight.value).toBe(1)
     // Longer than the test may take: only the end of the request can end this.
@@ -381,7 +381,7 @@ describe('stop', () => {
     expect(admin.metrics.cells.httpRequestsInFlight.value).toBe(0)
   })
 
-  it('cuts off what does not finish within the grace', async () => {
+  it('closes connections that outlast the grace period', async () => {
     const pending = fetch(`${admin.url}/slow`)
     const outcome = expect(pending).rejects.toThrow()
     await expect.poll(() => admin.metrics.cells.httpRequestsInFlight.value).toBe(1)
@@ -389,7 +389,7 @@ describe('stop', () => {
     await outcome
   })
 
-  it('leaves no handle open, and can be asked twice', async () => {
+  it('leaves no handle open, and can be called twice', async () => {
     const socket = net.connect(admin.port, '127.0.0.1')
     await new Promise(resolve => socket.once('connect', resolve))
     const closed = new Promise(resolve => socket.once('close', resolve))

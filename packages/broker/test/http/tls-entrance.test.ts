@@ -47,7 +47,7 @@ async function answerTo(request: http.ClientRequest): Promise<Answer> {
   return { status: response.statusCode, location: response.headers.location, text }
 }
 
-test('requests through TLS are answered, several on one connection', async () => {
+test('serves several requests on one TLS connection', async () => {
   const { port, url, server: admin } = await secured()
   const agent = new https.Agent({ keepAlive: true, maxSockets: 1 })
   const options = { host: '127.0.0.1', port, ca: authority.certificate, agent }
@@ -60,7 +60,7 @@ test('requests through TLS are answered, several on one connection', async () =>
   agent.destroy()
 })
 
-test('without TLS there are probes and metrics, and the way to everything else', async () => {
+test('serves probes and metrics in plaintext, and redirects everything else to https', async () => {
   const { port } = await secured()
   const get = (path: string): Promise<Answer> =>
     answerTo(http.get({ host: '127.0.0.1', port, path, headers: { Host: 'broker.example:8080' } }))
@@ -73,7 +73,7 @@ test('without TLS there are probes and metrics, and the way to everything else',
   })
 })
 
-test('a request that comes byte by byte is one, with TLS and without', async () => {
+test('serves a request that arrives byte by byte, with and without TLS', async () => {
   const { port } = await secured()
   const request = 'GET /health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'
   for (const socket of [
@@ -93,7 +93,7 @@ test('a request that comes byte by byte is one, with TLS and without', async () 
   }
 })
 
-test('the log says why a client with another authority does not come in', async () => {
+test('logs why the handshake of a client with another CA fails', async () => {
   const { port, lines } = await secured()
   const socket = tls.connect({ host: '127.0.0.1', port, ca: others.certificate })
   await once(socket, 'error')
@@ -101,7 +101,7 @@ test('the log says why a client with another authority does not come in', async 
   await vi.waitFor(() => expect(reported()).toMatch(/lacks the CA/))
 })
 
-test('who says nothing has to go, makes room for others, and holds up no stop', async () => {
+test('an idle connection times out, can be evicted, and does not delay a shutdown', async () => {
   const { port, server: admin } = await secured({ headersMs: 200, connections: 2 })
   const late = net.connect(port, '127.0.0.1')
   await once(late, 'close')

@@ -44,7 +44,7 @@ test('accepts the tokens that are listed and those of the file, and no other', (
   for (const header of wrong) expect(tokens.accepts(header), header).toBe(false)
 })
 
-test('accepts nothing when there are none, also not nothing', () => {
+test('without tokens it accepts nothing, not even an empty token', () => {
   const { tokens } = setup()
   expect(tokens.isConfigured).toBe(false)
   for (const header of [undefined, '', 'Bearer ', 'Bearer undefined']) expect(tokens.accepts(header)).toBe(false)
@@ -54,13 +54,13 @@ test.each([
   ['UTF-16', Buffer.from(`\uFEFF# für uns\r\n${FILED}\r\n`, 'utf16le')],
   ['a code page', Buffer.from(`# für uns\r\n${FILED}\r\n`, 'latin1')],
   ['the line ends of old Macs', `# for us\r${FILED}\r`]
-])('takes a file in %s', (_, file) => {
+])('reads a file in %s', (_, file) => {
   const { tokens } = setup({ file })
   expect(tokens.problem()).toBe(null)
   expect(tokens.accepts(`Bearer ${FILED}`)).toBe(true)
 })
 
-test('is a set: whoever is in it is accepted, whoever is not is refused', () => {
+test('accepts exactly the configured tokens', () => {
   const token = fc.stringMatching(/^[A-Za-z0-9._~+/-]{16,40}={0,2}$/)
   fc.assert(
     fc.property(fc.uniqueArray(token, { maxLength: 5 }), token, (listed, other) => {
@@ -71,7 +71,7 @@ test('is a set: whoever is in it is accepted, whoever is not is refused', () => 
   )
 })
 
-test('follows its file within 5 s, without reading it for every request', () => {
+test('reloads its file within 5 s, but not for every request', () => {
   const { tokens, disk, clock, write } = setup({ file: FILED })
   expect(tokens.accepts(`Bearer ${FILED}`)).toBe(true)
   write(`another-${FILED}`)
@@ -83,7 +83,7 @@ test('follows its file within 5 s, without reading it for every request', () => 
   expect(tokens.accepts(`Bearer another-${FILED}`)).toBe(true)
 })
 
-test('says what is wrong with its file without showing it, and accepts none of its tokens meanwhile', () => {
+test('reports an invalid file without quoting it, and accepts none of its tokens meanwhile', () => {
   expect(setup({ file: null }).tokens.problem()).toBe(
     'admin.tokens.file /secrets/tokens cannot be read (ENOENT): check path and permissions'
   )
@@ -102,7 +102,7 @@ test('says what is wrong with its file without showing it, and accepts none of i
   expect(JSON.stringify(problems)).not.toContain(FILED)
 })
 
-test('the setting refuses what is no token without showing it, and is shown to nobody', async () => {
+test('the setting rejects an invalid token without quoting it, and its value is hidden', async () => {
   const problem = await loadConfig({ flags: { 'admin.tokens': `${LISTED},hunter2` } }).catch(String)
   expect(problem).toContain('admin.tokens is a hidden value (command line): must be a comma-separated list of tokens')
   expect(problem).not.toMatch(/hunter2|listed-token/)

@@ -8,7 +8,7 @@ function request(password: string): IncomingMessage {
   return { headers: { authorization }, socket: { remoteAddress: '10.0.0.9' } } as unknown as IncomingMessage
 }
 
-test('who tries many passwords at once learns of no more of them than who tries one after the other', async () => {
+test('concurrent password guesses have the same limit as sequential ones', async () => {
   const users = new AdminUsers({
     roles: new Map([['ada', 'admin']]),
     check: async (_user, password) => password === 'right',

@@ -34,7 +34,7 @@ function setup(principal = 'User:ann') {
   return { events, lines, clock, image, change }
 }
 
-test('every API whose name says that it changes something is in the audit log', () => {
+test('every API whose name implies a change is audited', () => {
   const changing = /^(Create|Delete|Alter|Incremental|Update|Elect|Register|Unregister|Write|Add|Remove|OffsetDelete)/
   const ofProducers = ['AddPartitionsToTxn', 'AddOffsetsToTxn']
   const names = ALL.map(({ name }) => name).filter(name => changing.test(name) && !ofProducers.includes(name))
@@ -42,7 +42,7 @@ test('every API whose name says that it changes something is in the audit log', 
   expect(names).toContain('RemoveRaftVoter')
 })
 
-test('rules are told as people read them, which were refused, and of deletions what was deleted', () => {
+test('ACL changes are audited as text, including rejected and deleted ACLs', () => {
   const { change } = setup()
   const rule = { resourceType: 2, resourceName: 'ord', principal: 'User:*', host: '10.1.1.1', operation: 3 }
   const creations = [
@@ -70,7 +70,7 @@ test('rules are told as people read them, which were refused, and of deletions w
   })
 })
 
-test('users are told without what proves them, and settings without what is secret', () => {
+test('user and config changes are audited without credentials and secrets', () => {
   const { change, image, lines } = setup()
   const secret = Buffer.from('pa55word')
   const upsertion = { mechanism: 2, iterations: 4096, salt: secret, saltedPassword: secret }
@@ -108,7 +108,7 @@ test('users are told without what proves them, and settings without what is secr
   expect(JSON.stringify(lines)).not.toMatch(/pa55word/)
 })
 
-test('quotas, votes and brokers are told', () => {
+test('changes of quotas, voters and brokers are audited', () => {
   const { change } = setup()
   const ops = [
     { key: 'producer_byte_rate', value: 1000, remove: false },
@@ -125,7 +125,7 @@ test('quotas, votes and brokers are told', () => {
   expect(change('UnregisterBroker', { brokerId: 3 }, NO_ERROR)?.['changes']).toEqual(['broker 3: unregistered'])
 })
 
-test('what users change is told each time and whole; what is refused, or a stranger repeats, is counted', () => {
+test('each change by a user is audited in full; rejected and anonymous repetitions are aggregated', () => {
   const groupsNames = Array.from({ length: 250 }, (_, i) => `g${i}`)
   const answer = { results: groupsNames.map(groupId => ({ groupId, errorCode: 0 })) }
   const named = setup()
@@ -142,7 +142,7 @@ test('what users change is told each time and whole; what is refused, or a stran
   expect(stranger.lines.at(-1)).toMatchObject({ changes: ['group g: deleted'], repeated: 99 })
 })
 
-test('who is sent away without a name is told, and who only does not like our certificate is not', () => {
+test('a client that is closed before authenticating is audited, unless it only distrusts the broker certificate', () => {
   const { events, lines } = setup()
   const closed: string[] = []
   const door = events.doors({ opened() {}, rejected() {}, closed: (_, { detail }) => void closed.push(detail) })

@@ -30,7 +30,7 @@ test('events are counted when they are written, synced and lost', () => {
   expect(lines).toMatchObject([{ level: 'error', fields: { event: 'audit_failed' } }])
 })
 
-test('events are in the file and in the metrics, and what was held back until the stop as well', () => {
+test('events reach the file and the metrics, including those that are pending at shutdown', () => {
   const { log, ...options } = setup()
   const disk = new MemoryDisk()
   const values = { ...BROKER_DEFAULTS, 'audit.log.path': '/audit.log' }

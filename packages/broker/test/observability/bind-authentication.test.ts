@@ -6,7 +6,7 @@ import { AuthenticationError } from '../../src/security/sasl/mechanism.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 
-test('every authentication counts, and the log says why one has failed', () => {
+test('every authentication is counted, and a failure is logged with its reason', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const { log, lines } = capturedLog()

@@ -8,7 +8,7 @@ import { accessBy } from '../../src/security/acl/session-access.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 
-test('decisions are counted by what was asked for, and a refusal is logged once a minute', async () => {
+test('decisions are counted by operation and resource, and a denial is logged once a minute', async () => {
   const metrics = createBrokerMetrics()
   const { log, lines } = capturedLog()
   const acls = new RuleSet()

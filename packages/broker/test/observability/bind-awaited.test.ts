@@ -33,7 +33,7 @@ test('transactions by state and by how they ended', () => {
   expect([cells.transactionDuration.count, cells.transactionDuration.sum]).toEqual([2, 3.02])
 })
 
-test('replicas by broker, of those that are there', () => {
+test('replica lag is reported for each current peer', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const peer: PeerState = { peer: 2, lagMessages: 5, lagMs: 200 }
@@ -76,7 +76,7 @@ test('replicas by broker, of those that are there', () => {
     ['2', 3],
     ['3', 9]
   ])
-  // Of one that was never heard, no time is known.
+  // A peer that has never been in contact has no contact time.
   expect(valuesOf(cells.raftPeerContact)).toEqual([['2', 0.05]])
   expect(cells.reassigningPartitions.value).toBe(4)
   peers = [peer]
@@ -84,7 +84,7 @@ test('replicas by broker, of those that are there', () => {
   expect(cells.replicaMaxLagMessages.size).toBe(1)
 })
 
-test('lines of the log by level, each level from the start', () => {
+test('log lines are counted by level, starting at zero', () => {
   const metrics = createBrokerMetrics()
   const lines = bindLogLines(metrics)
   lines.written('error')

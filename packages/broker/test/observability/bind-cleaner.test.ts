@@ -28,7 +28,7 @@ function setup() {
   return { cells: metrics.cells, clock, lines, probe: bindCleaner(metrics, log, clock) }
 }
 
-test('what a round has removed is told by reason, and adds up to what it has read and not kept', () => {
+test('removed records are counted by reason, and add up to records read minus records kept', () => {
   const { cells, clock, probe } = setup()
   const startedAt = cells.compactionLastSuccess.value
   expect(startedAt).toBe(clock.wallMs() / 1000)
@@ -48,7 +48,7 @@ test('what a round has removed is told by reason, and adds up to what it has rea
   expect(cells.compactionLastSuccess.value).toBe(startedAt + 5)
 })
 
-test('failures count, and do not look like success; what is due is told between rounds', () => {
+test('a failure is counted and is no success; the backlog is reported between rounds', () => {
   const { cells, clock, lines, probe } = setup()
   const startedAt = cells.compactionLastSuccess.value
   clock.advance(1_000)

@@ -23,7 +23,7 @@ function setup() {
 }
 
 describe('lines about connections', () => {
-  test('are at debug for what clients do', () => {
+  test('are at debug level when a client connects or disconnects', () => {
     const { events, lines } = setup()
     events.opened(PEER)
     events.closed(PEER, { reason: 'client', detail: CLOSED_BY_PEER, request: null })
@@ -46,7 +46,7 @@ describe('lines about connections', () => {
     expect(lines[1]?.fields).not.toHaveProperty('request_id')
   })
 
-  test('about refused ones are limited', () => {
+  test('are rate-limited for rejected connections', () => {
     const { events, lines } = setup()
     for (let i = 0; i < 100; i++) events.rejected('10.0.0.9', 'connections-max')
     expect(lines).toHaveLength(10)

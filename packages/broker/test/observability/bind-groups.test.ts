@@ -15,7 +15,7 @@ function setup() {
   return { cells: metrics.cells, timelines, lines, probe }
 }
 
-test('what happens in a group is counted, told in its timeline and to the operator', () => {
+test('group events reach the metrics, the timeline and the log', () => {
   const { cells, timelines, lines, probe } = setup()
   probe.member('g', 'joined', MEMBER)
   const expirations = [...cells.consumerGroupHeartbeatExpirations.children()]
@@ -36,7 +36,7 @@ test('what happens in a group is counted, told in its timeline and to the operat
   expect(lines.length).toBe(5)
 })
 
-test('a group that is deleted leaves its counts to the others, and no series', () => {
+test('the counts of a deleted group move to __other__, and its series are removed', () => {
   const { cells, timelines, probe } = setup()
   for (const group of ['gone', 'stays']) {
     for (const reason of ['member_joined', 'member_left'] as const) probe.rebalanceStarted(group, 1, reason)
@@ -66,7 +66,7 @@ test('a group that is deleted leaves its counts to the others, and no series', (
   ])
 })
 
-test('as many groups have a series for each reason as have one in other counters', () => {
+test('the rebalance counter has series for as many groups as the other counters', () => {
   const { cells, probe } = setup()
   const reasons = ['member_joined', 'member_left', 'member_expired', 'sync_timeout', 'topics_changed'] as const
   for (let i = 0; i < 500; i++) for (const reason of reasons) probe.rebalanceStarted(`g${i}`, 1, reason)

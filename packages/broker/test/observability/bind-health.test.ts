@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { bindHealth } from '../../src/observability/metrics/broker.ts'
 import { FakeBrokerView } from './fake-broker-view.ts'
 
-test('checks run before each scrape, and streambus_ready follows them and the life of the broker', async () => {
+test('checks run before each scrape, and streambus_ready follows them and the broker status', async () => {
   const metrics = createBrokerMetrics()
   const view = new FakeBrokerView()
   const { runBeforeScrapes } = bindHealth(metrics, view)

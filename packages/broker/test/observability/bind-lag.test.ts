@@ -19,7 +19,7 @@ function setup(options: { groupsMax?: number; lagSeries?: number; clock?: Clock 
   return { metrics, view, cells: metrics.cells }
 }
 
-/** A group with its lag in one topic: so many records in each of its partitions, each as many seconds behind. */
+/** A group with the given lag in each partition of one topic. The lag in seconds equals the lag in records. */
 function group(id: string, lags: readonly (number | null)[], change: Partial<GroupLagView> = {}): GroupLagView {
   const base = groupLag(id)
   const partitions = lags.map((seconds, partition) => {
@@ -35,7 +35,7 @@ function sum(family: { children(): Iterable<{ readonly cell: { readonly value: n
   return total
 }
 
-test('those with the most lag have series of their own; the others are added up, the worst of them told', async () => {
+test('the groups with the most lag have their own series; the others are aggregated, with the worst status', async () => {
   const { metrics, view, cells } = setup({ groupsMax: 2 })
   view.groupLags = [
     group('a', [5], { memberCount: 3 }),
@@ -88,7 +88,7 @@ test('unknown lag has no series, and is not added to the other groups as 0', asy
   ])
 })
 
-test('topics, and partitions behind them, have series while there is room; groups always', () => {
+test('groups always have series; topics and then partitions have them within the budget', () => {
   const shown = (seriesMax: number): number[] => {
     const { cells } = createBrokerMetrics()
     const series = new LagSeries(cells, { groupsMax: 500, seriesMax })
@@ -113,13 +113,13 @@ test('the limit is that of all metrics together, scrape after scrape', async () 
   for (let scrape = 0; scrape < 3; scrape++) {
     view.groupLags = ['a', 'b', 'c'].map(id => group(id, Array(20).fill(1)))
     await metrics.render()
-    // Each family has room for one more, that of the rest.
+    // Each family may have one more series, for __other__.
     expect(metrics.seriesCount()).toBeLessThanOrEqual(seriesMax + 11)
     expect(metrics.seriesCount()).toBeGreaterThan(seriesMax - 5)
   }
 })
 
-test('of a topic with a partition that is not known now no age is told', async () => {
+test('a topic has no lag in seconds while that of a partition is unknown', async () => {
   const { metrics, view, cells } = setup()
   view.groupLags = [group('a', [4, null])]
   await metrics.render()
@@ -127,7 +127,7 @@ test('of a topic with a partition that is not known now no age is told', async (
   expect([cells.consumerGroupLagSeconds.size, cells.consumerGroupTopicLagSeconds.size]).toEqual([0, 0])
 })
 
-test('records that a group has lost are told by topic, also of groups without series of their own', async () => {
+test('lost records are reported by topic, also for groups without their own series', async () => {
   const { metrics, view, cells } = setup({ groupsMax: 1 })
   const losing = (id: string, lag: number, newlyLostRecords: number): GroupLagView => {
     const base = group(id, [lag, lag])
@@ -142,7 +142,7 @@ test('records that a group has lost are told by topic, also of groups without se
   ])
 })
 
-test('series are made over several turns, and those before are served until all are there', async () => {
+test('series are built in time slices, and the previous ones are served meanwhile', async () => {
   const clock = new BusyClock(new ManualClock())
   const { metrics, view, cells } = setup({ clock })
   view.groupLags = [group('old', [1])]
@@ -165,7 +165,7 @@ test('series are made over several turns, and those before are served until all 
   expect(cells.consumerGroupLag.size).toBe(100)
 })
 
-test('what has not changed since the last scrape is not made again', async () => {
+test('unchanged series are not rebuilt', async () => {
   const { metrics, view, cells } = setup({ groupsMax: 1 })
   view.groupLags = [group('a', [1]), group('b', [0])]
   await metrics.render()

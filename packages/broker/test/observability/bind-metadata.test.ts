@@ -8,7 +8,7 @@ import { bindLogState } from '../../src/observability/metrics/storage.ts'
 import { capturedLog } from './captured-log.ts'
 import { FakeBrokerView } from './fake-broker-view.ts'
 
-test('elections and snapshots are counted, and a snapshot without room is said aloud', () => {
+test('elections and snapshots are counted, and a snapshot that lacks disk space is logged', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const { log, lines } = capturedLog()
@@ -31,7 +31,7 @@ test('elections and snapshots are counted, and a snapshot without room is said a
   ])
 })
 
-test('how far the metadata has come: written, committed, applied', () => {
+test('reports the last, committed and applied index of the metadata log', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const view = new FakeBrokerView()
@@ -54,7 +54,7 @@ test('how far the metadata has come: written, committed, applied', () => {
   probe.committed(12)
   probe.applied(3)
   probe.failed(false)
-  // The next leader carries out what this one could not.
+  // The next controller executes the command that this one could not.
   probe.failed(true)
   expect(cells.raftCommit.child('metadata').sum).toBeCloseTo(0.012)
   expect(cells.raftApply.child('metadata').sum).toBeCloseTo(0.003)
@@ -66,7 +66,7 @@ test('how far the metadata has come: written, committed, applied', () => {
   expect([cells.leaderElectionDuration.count, cells.leaderElectionDuration.sum]).toEqual([1, 0.5])
 })
 
-test('commands of the controller are in its queue, then in hand, each by what it is', () => {
+test('controller commands report their queue time and processing time by type', () => {
   const metrics = createBrokerMetrics()
   const { controllerQueueSize, controllerEventQueue, controllerEventProcessing } = metrics.cells
   const probe = bindMetadata(metrics, new FakeBrokerView())
@@ -81,7 +81,7 @@ test('commands of the controller are in its queue, then in hand, each by what it
   expect([controllerEventQueue.size, controllerEventProcessing.size]).toEqual([18, 18])
 })
 
-test('the log of the metadata counts as a log, and as that of the quorum', () => {
+test('the metadata log reports to both the log metrics and the Raft metrics', () => {
   const metrics = createBrokerMetrics()
   const heard: string[] = []
   const probe = bindMetadataLog(metrics, {
@@ -96,7 +96,7 @@ test('the log of the metadata counts as a log, and as that of the quorum', () =>
   expect(metrics.cells.raftFsync.child('metadata').sum).toBeCloseTo(0.005)
 })
 
-test('replicas are judged by the metadata and by what their topic asks for', () => {
+test('replica counts follow the metadata and the min.insync.replicas of each topic', () => {
   const partition = { index: 0, leaderEpoch: 0, leader: 1, replicas: [1, 2, 3], isr: [1, 2, 3] }
   const topics = [
     { name: 'whole', partitions: [partition] },
@@ -118,7 +118,7 @@ test('replicas are judged by the metadata and by what their topic asks for', () 
   }
   const countsOf = (isController: boolean) =>
     countReplicas(topics as never, partitions as never, { nodeId: 1, isController })
-  // What has no leader is counted once in the cluster, and a broken copy of what another broker leads is not offline.
+  // A leaderless partition is counted once in the cluster, and a corrupt follower does not make a partition offline.
   expect([countsOf(false).offline, countsOf(true).offline]).toEqual([1, 2])
   const observer = { nodeId: 1, isController: false, minInSyncOf: () => null }
   expect(countPartitions(topics as never, partitions as never, observer)).toEqual({
@@ -149,7 +149,7 @@ test('replicas are judged by the metadata and by what their topic asks for', () 
   expect(preferredLeaderImbalance.value).toBeCloseTo(1 / 6)
 })
 
-test('what a power cut may take is told by the record and by the age of the oldest', () => {
+test('reports the number of unflushed records and the age of the oldest', () => {
   const metrics = createBrokerMetrics()
   const clock = new VirtualClock()
   clock.advance(5_000)

@@ -49,7 +49,7 @@ describe('bindConnections', () => {
 })
 
 describe('bindPartitions and bindLog', () => {
-  it('count what producers sent, what consumers got and what was stored, each once', () => {
+  it('count produced, consumed and stored records, each once', () => {
     const metrics = createBrokerMetrics()
     const { cells } = metrics
     const slots = new TopicSlots(
@@ -77,7 +77,7 @@ describe('bindPartitions and bindLog', () => {
     expect([cells.produceAcks.child('all').value, cells.fetches.child('empty').value]).toEqual([1, 1])
   })
 
-  it('tell the operator when storage is slow', () => {
+  it('log slow disk operations', () => {
     const { log, lines } = capturedLog()
     const logs = bindLog(createBrokerMetrics(), log, new RepeatedLines(new ManualClock()))
     logs.appended(1, 80, 1_000)
@@ -94,7 +94,7 @@ describe('bindPartitions and bindLog', () => {
     ])
   })
 
-  it('tell the operator about torn tails and full disks, the latter once a minute', () => {
+  it('log torn tails, and a full disk once a minute', () => {
     const metrics = createBrokerMetrics()
     const { log, lines } = capturedLog()
     const probe = bindLog(metrics, log, new RepeatedLines(new ManualClock()))
@@ -117,8 +117,8 @@ describe('bindPartitions and bindLog', () => {
   })
 })
 
-describe('damage', () => {
-  it('is counted by what is damaged, each kind from the start', () => {
+describe('corruption', () => {
+  it('is counted by kind, starting at zero', () => {
     const metrics = createBrokerMetrics()
     const { cells } = metrics
     const { log, lines } = capturedLog()
@@ -166,7 +166,7 @@ describe('bindDisks', () => {
     expect(text).toContain('streambus_log_dir_writes_refused{log_dir="/b",reason="space"} 0')
   })
 
-  it('counts every stall and tells the operator of one a minute', () => {
+  it('counts every stall and logs one a minute', () => {
     const { cells, probe, events } = setup()
     probe.syncRunning('/a', 6_000)
     probe.stalled('/a', 6_000)
@@ -185,7 +185,7 @@ describe('bindDisks', () => {
     expect(cells.logDirectoryRefusing.child('/a', 'stall').value).toBe(0)
   })
 
-  it('tells the operator when space runs low, when producers are refused and when each is over', () => {
+  it('logs low disk space, rejected writes, and the end of each', () => {
     const { cells, probe, events } = setup()
     probe.spaceLow('/b', '/b: low')
     probe.spaceRefusal('/b', '/b: full')
@@ -205,7 +205,7 @@ describe('bindDisks', () => {
     ])
   })
 
-  it('calls a directory full while the room that was kept is in use, and while writes fail', () => {
+  it('reports a directory as full while the disk reserve is in use, and while writes fail', () => {
     const { cells, probe, events } = setup()
     const values: number[] = []
     const now = (): void => void values.push(cells.logDirectoryRefusing.child('/a', 'full').value)
@@ -223,7 +223,7 @@ describe('bindDisks', () => {
 })
 
 describe('bindRetentionClock', () => {
-  it('counts steps by direction and says both times', async () => {
+  it('counts steps by direction and logs both times', async () => {
     const metrics = createBrokerMetrics()
     const { log, lines } = capturedLog()
     const probe = bindRetentionClock(metrics, log)

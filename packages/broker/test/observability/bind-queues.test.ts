@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { NO_TOTALS, type QueueView } from '../../src/cluster-view/queues/queue-view.ts'
 import { bindQueues } from '../../src/observability/metrics/queues.ts'
 
-/** One topic for each number: so many ready jobs, as many seconds old. Null: its leader is down. */
+/** Each number is one topic's ready jobs, and their age in seconds. Null means that its leader is down. */
 function queue(groupId: string, ...readyCounts: readonly (number | null)[]): QueueView {
   const measureOf = (ready: number) => ({
     startOffset: 0,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { bindQuotas } from '../../src/observability/metrics/security.ts'
 import { QuotaTable } from '../../src/security/quota/quota-table.ts'
 
-test('waits because of quotas are counted and measured', async () => {
+test('throttled requests are counted and timed', async () => {
   const metrics = createBrokerMetrics()
   const quotas = new QuotaTable()
   quotas.set({ user: 'ann' }, 'producer_byte_rate', 5)

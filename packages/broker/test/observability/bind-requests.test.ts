@@ -36,7 +36,7 @@ function partitions(...errorCodes: number[]): object {
 }
 
 describe('bindRequests', () => {
-  it('tells the phases of a produce request apart, and they add up', () => {
+  it('splits a produce request into phases that add up to its duration', () => {
     const { cells, collect, probe } = bound()
     probe.started(track({}), {})
     const request = track({ arrivedMs: 10, receivedMs: 12, handledMs: 15, readyMs: 40, requestBytes: 300 })
@@ -65,7 +65,7 @@ describe('bindRequests', () => {
     expect(cells.sliEvents.child('fetch_availability', 'good').value).toBe(1)
   })
 
-  it('takes the latencies of produce and fetch from the same times, without a wait on purpose', () => {
+  it('produce and fetch latencies exclude intentional waits', () => {
     const { cells, probe } = bound()
     probe.finished(track({ receivedMs: 10, handledMs: 11, readyMs: 40 }), partitions(Errors.MESSAGE_TOO_LARGE.code))
     expect([cells.produceLatency.count, cells.produceLatency.sum]).toEqual([1, 0.03])
@@ -74,12 +74,12 @@ describe('bindRequests', () => {
     probe.finished(track({ apiKey: 1, parkedMs: 0.001 }), { responses: [] })
     const follower = { ...track(times).session, brokerId: 2 }
     probe.finished(track({ ...times, session: follower }), { responses: [{ partitions: [{}] }] })
-    // Refused as a whole: nothing was fetched.
+    // The whole request was rejected, so nothing was fetched.
     probe.finished(track(times), { errorCode: Errors.INVALID_FETCH_SESSION_EPOCH.code, responses: [] })
     expect([cells.consumeLatency.count, cells.consumeLatency.sum]).toEqual([2, 0.005])
   })
 
-  it('hears of waits what handlers know', () => {
+  it('reports the waits that handlers record', () => {
     const { cells, probe } = bound()
     probe.finished(track({ handledMs: 1, readyMs: 31, waitResult: 'satisfied' }), partitions(0))
     probe.finished(track({ handledMs: 1, readyMs: 1 }), partitions(0))
@@ -94,7 +94,7 @@ describe('bindRequests', () => {
     expect(waited('fetch')).toEqual([1, 0.5, 0, 1])
   })
 
-  it('takes the wait of a member for its group as one on purpose', () => {
+  it('counts a wait for a rebalance as intentional', () => {
     const { cells, collect, probe } = bound()
     probe.finished(track({ apiKey: 11, handledMs: 1, readyMs: 3_001 }), { errorCode: 0 })
     collect()
@@ -107,7 +107,7 @@ describe('bindRequests', () => {
     expect(cells.purgatoryWait.child('join').sum).toBeCloseTo(3.001)
   })
 
-  it('counts each error code by class, and partitions of answers for the service level', () => {
+  it('counts each error code by class, and partition results for the SLI', () => {
     const { cells, collect, probe } = bound()
     const storage = Errors.KAFKA_STORAGE_ERROR.code
     probe.finished(track({ readyMs: 1_500 }), partitions(0, 0, Errors.MESSAGE_TOO_LARGE.code, storage, storage))
@@ -124,7 +124,7 @@ describe('bindRequests', () => {
     expect(cells.slowRequests.child('Produce').value).toBe(1)
   })
 
-  it('counts an answer without parts as one result, good or bad', () => {
+  it('counts a response without nested results as one result', () => {
     const { cells, collect, probe } = bound()
     const { UNKNOWN_MEMBER_ID, COORDINATOR_NOT_AVAILABLE } = Errors
     for (const { code } of [{ code: 0 }, UNKNOWN_MEMBER_ID, COORDINATOR_NOT_AVAILABLE]) {
@@ -136,7 +136,7 @@ describe('bindRequests', () => {
     expect(cells.requestResults.child('JoinGroup', 'bad').value).toBe(2)
   })
 
-  it('counts a handler that failed as bad, and what nobody is told like an answer, but as none', () => {
+  it('counts a failed handler as bad, and the result of acks=0 without a response size', () => {
     const { cells, collect, probe } = bound()
     probe.started(track({}), {})
     probe.failed(track({}))
@@ -150,7 +150,7 @@ describe('bindRequests', () => {
     expect(cells.responseSize.child('Produce').count).toBe(0)
   })
 
-  it('serves reasons at zero, counts what never became a request, and knows no API without a handler', () => {
+  it('starts at zero, counts parse errors, and throws for an API without a handler', () => {
     const { cells, probe } = bound()
     expect([...cells.requestParseErrors.children()]).toHaveLength(3)
     probe.refused('unknown-api')

@@ -9,7 +9,7 @@ function totals(changes: Partial<SocketTotals>): { sockets(): SocketTotals } {
   return { sockets: () => ({ ...none, ...changes }) }
 }
 
-test('sockets are added up over listeners, and counted by listener where that says more', () => {
+test('socket metrics are reported in total or by listener', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const listeners = [
@@ -33,7 +33,7 @@ test('sockets are added up over listeners, and counted by listener where that sa
   expect(cells.responseQueueSize.value).toBe(3)
 })
 
-test('of client software the 50 most frequent have series, the others are added up, and those that left have none', () => {
+test('the 50 most frequent connected client versions have series, and the others are aggregated', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const rare = Array.from({ length: 60 }, (_, i) => ({ name: `rare${i}`, version: '1' }))
@@ -51,7 +51,7 @@ test('of client software the 50 most frequent have series, the others are added 
   expect([...cells.clientSoftware.children()].map(({ labels }) => labels['name'])).toEqual(['late'])
 })
 
-test('limits in force are shown as they change, and the memory of all pools together', () => {
+test('reports the current limits and the total memory of the buffer pools', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const settings = {

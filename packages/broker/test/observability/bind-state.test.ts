@@ -32,7 +32,7 @@ describe('bindState', () => {
     ])
   })
 
-  it('says how many segments a start has still to check, and none afterwards', () => {
+  it('reports the segments that recovery has yet to check, and 0 afterwards', () => {
     const { metrics, view, cells } = setup()
     view.currentStatus = 'starting'
     view.currentRecovery = [{ path: '/data', segments: 10, bytes: 1_000, checkedSegments: 4, checkedBytes: 300 }]
@@ -51,7 +51,7 @@ describe('bindState', () => {
     expect(cells.brokerUptime.value).toBe(62.5)
   })
 
-  it('gives core gauges and their twins one value', () => {
+  it('gives core gauges and their aliases the same value', () => {
     const { metrics, view, cells } = setup()
     view.currentCounts = {
       topics: 3,

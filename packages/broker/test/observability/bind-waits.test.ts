@@ -14,7 +14,7 @@ function produce(plane: DataPlane, timeoutMs: number) {
   return plane.inject(produceApi, 9, { transactionalId: null, acks: -1, timeoutMs, topicData })
 }
 
-test('a fetch that got what it waited for is satisfied, one whose time was up is expired, one that waited not is neither', async () => {
+test('a delayed fetch counts as satisfied or expired, and an immediate one as neither', async () => {
   const plane = await openDataPlane()
   const { cells } = plane.metrics
   await plane.createTopic('t')
@@ -39,7 +39,7 @@ test('a fetch that got what it waited for is satisfied, one whose time was up is
   expect(cells.requestPhaseTime.child('FetchConsumer', 'remote').value).toBeCloseTo(0.6)
 })
 
-test('a producer waits for the disk until it has synced, or until its time is up', async () => {
+test('a produce request waits for the fsync or its timeout', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk, syncs: 'manual' })
   const { cells } = plane.metrics
@@ -66,7 +66,7 @@ test('a producer waits for the disk until it has synced, or until its time is up
   expect(cells.requestPhaseTime.child('Produce', 'commit').value).toBeCloseTo(0.121)
 })
 
-test('a client is what it says it is', async () => {
+test('reports the software name that a client sends', async () => {
   const plane = await openDataPlane()
   plane.inject(apiVersionsApi, 3, { clientSoftwareName: 'librdkafka', clientSoftwareVersion: '2.11.0' })
   plane.inject(apiVersionsApi, 3, { clientSoftwareName: '-bad-', clientSoftwareVersion: '1' })

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { classOf, compileErrorWalk } from '../../src/observability/metrics/response-errors.ts'
 
-/** Any value of a message as far as structures and error codes go, with fields left out and nulls in it. */
+/** Generates a message with arbitrary structs and error codes, including missing and null fields. */
 function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unknown>> {
   const model: Record<string, fc.Arbitrary<unknown>> = {}
   for (const { name, type } of fields) {
@@ -16,7 +16,7 @@ function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unkn
   return fc.record(model, { requiredKeys: [] })
 }
 
-/** The same without the table: every errorCode, and every acknowledgeErrorCode but 0. */
+/** The reference: finds every errorCode and every non-zero acknowledgeErrorCode without the schema. */
 function searched(value: unknown, isNested: boolean, found: string[]): void {
   if (Array.isArray(value)) for (const element of value) searched(element, true, found)
   else if (value !== null && typeof value === 'object') {
@@ -30,7 +30,7 @@ function searched(value: unknown, isNested: boolean, found: string[]): void {
 
 describe('compileErrorWalk', () => {
   it.each(Object.values(apis).map(api => [api.name, api] as const))(
-    'finds every error code of an answer to %s',
+    'finds every error code of a %s response',
     (_name, api) => {
       const walk = compileErrorWalk(api.response.fields)
       fc.assert(
@@ -38,7 +38,7 @@ describe('compileErrorWalk', () => {
           const [seen, expected]: [string[], string[]] = [[], []]
           walk(answer, (code, isNested) => seen.push(`${code} ${isNested}`))
           searched(answer, false, expected)
-          // What is left out is no error.
+          // A missing code is not an error.
           const errors = (list: readonly string[]): string[] => list.filter(each => !each.startsWith('0 ')).toSorted()
           expect(errors(seen)).toEqual(errors(expected))
           expect(seen.length).toBeGreaterThanOrEqual(expected.length)
@@ -50,7 +50,7 @@ describe('compileErrorWalk', () => {
 })
 
 describe('classOf', () => {
-  it('blames the broker for what it owes its clients, and clients for what they send', () => {
+  it('distinguishes server errors from client errors', () => {
     expect(classOf(Errors.KAFKA_STORAGE_ERROR.code)).toEqual({ name: 'KAFKA_STORAGE_ERROR', errorClass: 'server' })
     expect(classOf(Errors.CORRUPT_MESSAGE.code).errorClass).toBe('client')
     expect(classOf(Errors.MESSAGE_TOO_LARGE.code).errorClass).toBe('client')

@@ -25,7 +25,7 @@ import type { HangingTransaction } from '../../src/coordinator/transaction/hangi
 import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
 import { INTERNAL_TOPICS } from '../../src/metadata/topic-names.ts'
 
-/** A view whose answers a test sets. Starts as one healthy broker with nothing in it. */
+/** A BrokerView whose values the test sets. It starts as one healthy, empty broker. */
 export class FakeBrokerView implements BrokerView {
   groupLags: GroupLagView[] = []
   readonly brokerId = 1

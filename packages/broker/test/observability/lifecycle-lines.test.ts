@@ -3,7 +3,7 @@ import { LifecycleLines } from '../../src/observability/logs/lifecycle.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 
-test('a broker says when it began and ended, and how long that took', () => {
+test('startup and shutdown are logged with their durations', () => {
   const clock = new ManualClock()
   const { log, lines } = capturedLog()
   const lifecycle = new LifecycleLines(log, clock)
@@ -28,7 +28,7 @@ test('a broker says when it began and ended, and how long that took', () => {
   ])
 })
 
-test('one that cannot start says why, and not that it stopped', () => {
+test('a failed start is logged with its cause, and without a shutdown line', () => {
   const { log, lines } = capturedLog()
   const lifecycle = new LifecycleLines(log, new ManualClock())
   lifecycle.notStarted(new Error('the address is in use'))

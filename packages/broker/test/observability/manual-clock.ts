@@ -1,4 +1,4 @@
-// A clock that stands still until the test moves it, at a time that reads well in expected texts.
+// A manual clock that starts at a round time, for readable expected output.
 import { ManualClock as Standing } from '../../../testkit/src/manual-clock.ts'
 
 /** It is 10:00:00, and the process has run for 61 s. */

@@ -13,7 +13,7 @@ function setup() {
   return { inner, disk, errors, cells: metrics.cells }
 }
 
-test('a measured disk does what the disk does, and counts what may wait for the device', () => {
+test('a measured disk forwards all operations, and times the blocking ones', () => {
   const { disk, cells } = setup()
   disk.makeDirectory('/d')
   const file = disk.open('/d/f', { create: true })
@@ -35,7 +35,7 @@ test('a measured disk does what the disk does, and counts what may wait for the 
   disk.lock('/lock').release()
 })
 
-test('what fails is counted by operation and code, and thrown on; what is only asked for is not', () => {
+test('errors are counted by operation and code and rethrown; expected errors are not counted', () => {
   const { inner, disk, errors, cells } = setup()
   const file = disk.open('/f', { create: true })
   for (const code of ['ENOSPC', 'EIO'] as const) {
@@ -52,7 +52,7 @@ test('what fails is counted by operation and code, and thrown on; what is only a
   expect([...cells.storageErrors.children()].some(({ labels }) => labels['code'] === 'ENOENT')).toBe(false)
 })
 
-test('syncs in the thread pool are in flight until they end, well or not', () => {
+test('asynchronous fsyncs count as in flight until they succeed or fail', () => {
   const { inner, disk, cells } = setup()
   const inFlight = cells.storageInFlight.child('sync')
   const files = ['/a', '/b'].map(path => disk.open(path, { create: true }))

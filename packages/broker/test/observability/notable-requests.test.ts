@@ -120,7 +120,7 @@ describe('a slow request', () => {
     expect(traces).toEqual([])
   })
 
-  test('is a trace: itself, and its phases as children, with the id that is in the log', () => {
+  test('is traced with its phases as child spans, under the logged trace id', () => {
     const { run, lines, traces } = open()
     run(track(slow))
     const [trace] = traces
@@ -143,14 +143,14 @@ describe('a slow request', () => {
     expect(lines[0]?.['trace_id']).toBe(trace?.ids.traceId)
   })
 
-  test('is none when it waited on purpose', () => {
+  test('excludes intentional waits', () => {
     const { run, lines, traces } = open()
     run(track({ apiKey: FETCH, handledMs: 1, parkedMs: 500, readyMs: 505 }))
     expect([lines, traces]).toEqual([[], []])
   })
 })
 
-test('a request that the broker failed is a trace with its error; one that the client got wrong is not', () => {
+test('a request with a server error is traced; one with a client error is not', () => {
   const { probe, run, traces } = open()
   const answer = (errorCode: number) => ({ responses: [{ partitionResponses: [{ errorCode }] }] })
   run(track({}), answer(Errors.MESSAGE_TOO_LARGE.code))
@@ -165,10 +165,10 @@ test('a request that the broker failed is a trace with its error; one that the c
   expect(traces[2]?.specs[0]).toMatchObject({ error: 'UNKNOWN_SERVER_ERROR' })
 })
 
-describe('a request that the broker failed', () => {
+describe('a request with a server error', () => {
   const answer = (errorCode: number) => ({ responses: [{ partitionResponses: [{ errorCode }] }] })
 
-  test('is a line with what it was about, with and without traces; errors of clients are none', () => {
+  test('is logged with its subject, with and without tracing; client errors are not', () => {
     for (const isTracing of [true, false]) {
       const { run, lines } = open({ isTracing })
       run(track({}), answer(Errors.MESSAGE_TOO_LARGE.code))
@@ -188,14 +188,14 @@ describe('a request that the broker failed', () => {
     }
   })
 
-  test('is one of ten lines a second', () => {
+  test('is logged at most ten times a second', () => {
     const { run, lines } = open()
     for (let i = 0; i < 50; i++) run(track({}), answer(Errors.KAFKA_STORAGE_ERROR.code))
     expect(lines).toHaveLength(10)
   })
 })
 
-describe('what a trace says of', () => {
+describe('the span attributes of', () => {
   const attributesOf = (of: Partial<RequestTrack>, answer: object, body: object) => {
     const { run, traces } = open({ ratio: 1 })
     run(track(of), answer, body)
@@ -211,7 +211,7 @@ describe('what a trace says of', () => {
     })
   })
 
-  test('one that its client got wrong: the error, which is not a failure of the broker', () => {
+  test('a client error: the error type, without an error status', () => {
     const answer = { responses: [{ partitionResponses: [{ errorCode: Errors.MESSAGE_TOO_LARGE.code }] }] }
     for (const responseBytes of [20, 0]) {
       const span = attributesOf({ responseBytes }, answer, REQUEST)
@@ -219,7 +219,7 @@ describe('what a trace says of', () => {
     }
   })
 
-  test('a produce request to one partition: where its batch went', () => {
+  test('a produce request to one partition: the partition and offset', () => {
     const body = { topicData: [{ name: 't', partitionData: [{ index: 3, records: null }] }] }
     const answered = (baseOffset: number, errorCode = 0) => ({
       responses: [{ partitionResponses: [{ errorCode, baseOffset }] }]
@@ -231,7 +231,7 @@ describe('what a trace says of', () => {
     expect(attributesOf({}, answered(17), two)?.attributes).not.toHaveProperty(['messaging.kafka.offset'])
   })
 
-  test('a fetch of one partition: its topic, also by id, from where, and how much it got', () => {
+  test('a fetch of one partition: the topic, also by id, the offset and the record count', () => {
     const batch = Buffer.alloc(61)
     batch.writeInt32BE(49, 8)
     batch.writeInt32BE(5, 57)
@@ -263,7 +263,7 @@ test('at level debug every request is a line, with its topic and, if it is trace
   expect(traced.traces).toHaveLength(1)
 })
 
-test('a share of all requests is traced, those without an answer, too', () => {
+test('a sample of all requests is traced, including those without a response', () => {
   const { run, traces } = open({ ratio: 0.5 })
   for (let i = 0; i < 10; i++) run(track({ responseBytes: i % 3 === 0 ? 0 : 20 }))
   expect(traces).toHaveLength(5)
@@ -287,11 +287,11 @@ test('phases follow each other and add up to the whole', () => {
   )
 })
 
-describe('more than can be traced', () => {
+describe('the trace rate limit', () => {
   const slowAt = (ms: number): RequestTrack =>
     track({ arrivedMs: ms, receivedMs: ms, handledMs: ms, readyMs: ms + 500 })
 
-  test('of slow ones the first hundred of each second become traces, the others are counted', () => {
+  test('admits the first hundred slow requests of each second, and counts the others', () => {
     const { run, traces, leftOut, exemplars } = open()
     for (let i = 0; i < 5_000; i++) run(slowAt(i / 2))
     expect(traces).toHaveLength(300)
@@ -300,7 +300,7 @@ describe('more than can be traced', () => {
     expect(exemplars).toEqual(traces.map(({ ids }) => ids.traceId))
   })
 
-  test('failed ones have a hundred of their own, and those that were chosen are not counted among them', () => {
+  test('is separate for failed requests, and does not apply to sampled ones', () => {
     const { run, traces } = open()
     for (let i = 0; i < 200; i++) run(slowAt(0))
     for (let i = 0; i < 200; i++) run(slowAt(0), { responses: [{ partitionResponses: [{ errorCode: 56 }] }] })
@@ -310,7 +310,7 @@ describe('more than can be traced', () => {
     expect(chosen.traces).toHaveLength(200)
   })
 
-  test('what a full queue does not take is in no exemplar and no line', () => {
+  test('a trace that a full queue drops appears in no exemplar or log line', () => {
     const { run, traces, exemplars, lines } = open({ ratio: 1, roomFor: 3 })
     for (let i = 0; i < 10; i++) run(slowAt(i * 100_000))
     expect(exemplars).toEqual(traces.map(({ ids }) => ids.traceId))

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NumberRows } from '../../src/observability/metrics/requests.ts'
 
-test('each row is counted once, in its turn, however many come between two looks', () => {
+test('each row is counted once and in order, however many are added between two flushes', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(700), { maxLength: 5 }), lengths => {
       const counted: number[][] = []

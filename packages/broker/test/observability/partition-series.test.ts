@@ -52,7 +52,7 @@ const topics = fc.uniqueArray(
 )
 
 describe('gauges of topics and partitions', () => {
-  it('add up to what there is, within their limits, whatever comes and goes between scrapes', async () => {
+  it('add up to the totals and respect the limits while topics are created and deleted', async () => {
     const limits = fc.record({ topicsMax: fc.nat(5), room: fc.nat(150) })
     await fc.assert(
       fc.asyncProperty(limits, fc.array(topics, { minLength: 1, maxLength: 4 }), async (limit, scrapes) => {
@@ -91,7 +91,7 @@ describe('gauges of topics and partitions', () => {
     expect(before.value).toBe(9)
   })
 
-  it('say what got none of its own, but nothing of internal topics', async () => {
+  it('count dropped series, except for internal topics', async () => {
     const { metrics, view, cells } = setup({ topicsMax: 1, room: TOPIC_GAUGES.length + PARTITION_GAUGES.length })
     view.currentTopics = [
       topic('__internal'),
@@ -104,7 +104,7 @@ describe('gauges of topics and partitions', () => {
     expect(cells.topicReplicationFactor.size).toBe(1)
   })
 
-  it('are for topics that are chosen, from the next scrape on', async () => {
+  it('follow a changed topic filter at the next scrape', async () => {
     const { metrics, view, cells, texts } = setup({ topicsMax: 2, room: 1_000 })
     view.currentTopics = ['a', 'b', 'c'].map(name => topic(name))
     const shown = async (): Promise<(string | undefined)[]> => {
@@ -123,7 +123,7 @@ describe('gauges of topics and partitions', () => {
     expect(sum(cells.topicSize)).toBe(before)
   })
 
-  it('have no numbers of a log that cannot be used, and say so', async () => {
+  it('are NaN for an offline log', async () => {
     const { metrics, view, cells } = setup({ topicsMax: 1, room: 100 })
     view.currentTopics = [topic('a', { partitions: [{ ...partitionsOf([1])[0], local: null } as never] })]
     await metrics.render()
@@ -131,7 +131,7 @@ describe('gauges of topics and partitions', () => {
     expect(cells.partitionLeaderEpoch.child('a', '0').value).toBe(4)
   })
 
-  it('give way to groups, which come first', () => {
+  it('have a lower priority than the series of groups', () => {
     const metrics = createBrokerMetrics()
     const others = metrics.seriesCount()
     const budget = new SeriesBudget(metrics, () => others + 100)

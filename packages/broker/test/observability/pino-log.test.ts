@@ -42,7 +42,7 @@ describe('pino log', () => {
     expect(counted).toEqual(['warn', 'info'])
   })
 
-  it('cannot be made to write a second line, and cuts what is too long', () => {
+  it('prevents line injection, and truncates long fields', () => {
     const { log, lines, parsed } = setup()
     log.info('client said', { client_id: 'a\n{"level":"fatal"}', huge: 'x'.repeat(100_000) })
     expect(lines).toHaveLength(1)

@@ -23,7 +23,7 @@ function setup(remindersMax?: number) {
 }
 
 describe('a call site', () => {
-  it('writes ten lines a second, whatever else is in its keys, and then how many were left out', () => {
+  it('writes ten lines a second across all its keys, and then the number suppressed', () => {
     const { clock, lines, counted, write } = setup()
     for (let i = 0; i < 25; i++) write(`slow ${i}`)
     write('close 1')
@@ -41,7 +41,7 @@ describe('a call site', () => {
     expect(lines).toHaveLength(13)
   })
 
-  it('says at the end of the process what it holds back, and leaves no timer', () => {
+  it('writes the pending count at shutdown, and leaves no timer', () => {
     const { clock, lines, repeated, write } = setup()
     for (let i = 0; i < 12; i++) write('slow')
     repeated.flush()
@@ -51,7 +51,7 @@ describe('a call site', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  it('shows in streambus_log_suppressed_total what it left out', () => {
+  it('counts suppressed lines in streambus_log_suppressed_total', () => {
     const metrics = createBrokerMetrics()
     const lines = bindLogLines(metrics)
     const repeated = new RepeatedLines(new ManualClock(), () => lines.suppressed())
@@ -72,7 +72,7 @@ describe('a call site', () => {
 })
 
 describe('a reminder', () => {
-  it('is written once a minute for each key, and the next one says how many were left out', () => {
+  it('is written once a minute per key, with the number suppressed', () => {
     const { clock, lines, counted, remind } = setup()
     for (let count = 0; count < 5; count++) remind('full a')
     remind('full b')
@@ -92,14 +92,14 @@ describe('a reminder', () => {
     expect(lines[2]?.fields).toEqual({ event: 'e', n: 1, suppressed: 5 })
   })
 
-  it('of thousands of keys is written no oftener than other lines', () => {
+  it('with thousands of keys still obeys the rate limit of its call site', () => {
     const { lines, remind } = setup()
     for (let i = 0; i < 5_000; i++) remind(`read t-${i}`)
     expect(lines).toHaveLength(10)
   })
 })
 
-it('no count is lost: every call is a line or in some line’s number, also beyond the limit of keys', () => {
+it('every call is either written or counted as suppressed, even beyond the limit of keys', () => {
   const call = fc.record({
     kind: fc.constantFrom('write' as const, 'remind' as const),
     key: fc.nat({ max: 9 }),

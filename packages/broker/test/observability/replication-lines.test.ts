@@ -5,7 +5,7 @@ import { replicationLines, uncleanElectionLines } from '../../src/observability/
 import { newReplica } from '../replica/replication/replicas.ts'
 import { capturedLog } from './captured-log.ts'
 
-test('what contradicts a replica is an error, an unclean election a warning, and a cut is news', () => {
+test('lost committed records are logged as an error, an unclean election as a warning, a truncation as info', () => {
   const { log, lines } = capturedLog()
   const repeated = new RepeatedLines(new ManualClock())
   const events = replicationLines(log, repeated)

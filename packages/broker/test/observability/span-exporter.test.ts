@@ -40,15 +40,15 @@ async function open(endpoint: string) {
 }
 
 describe('every result', () => {
-  test('is there at zero from the start, also when nothing is traced', async () => {
+  test('starts at zero, even without tracing', async () => {
     const { sink, metrics } = await open('')
     expect(sink).toBeNull()
     expect(metrics.cells.otelSpans.size).toBe(4)
   })
 })
 
-describe('a stop', () => {
-  test('waits for a collector that takes its time', async () => {
+describe('a shutdown', () => {
+  test('waits for a slow collector', async () => {
     const url = await listening(
       http.createServer((request, response) => {
         request.resume().on('end', () => setTimeout(() => response.end(), 50))
@@ -68,7 +68,7 @@ describe('a stop', () => {
   test.each([
     ['hangs', () => net.createServer(() => {})],
     ['is not there', null]
-  ])('ends in time when the collector %s; what was not sent has failed, with a line that says so', async (_, make) => {
+  ])('ends in time when the collector %s; unsent spans are counted and logged as failed', async (_, make) => {
     const probe = net.createServer()
     const free = await listening(probe)
     if (make === null) await new Promise(resolve => probe.close(resolve))
@@ -85,7 +85,7 @@ describe('a stop', () => {
     expect(told[0]?.fields['reason']).toContain('within 100 ms of the shutdown')
   })
 
-  test('after the collector refused says so once', async () => {
+  test('logs a rejected export once', async () => {
     const url = await listening(
       http.createServer((_, response) => response.writeHead(403, 'Forbidden').end('the token pa55word is unknown'))
     )
@@ -101,7 +101,7 @@ describe('a stop', () => {
 })
 
 describe('a collector', () => {
-  /** Takes what comes at the paths that it knows, and answers with `answer`. */
+  /** A collector that accepts spans at the given paths, and sends the given response. */
   async function collector(knows: RegExp, answer = Buffer.alloc(0)) {
     const taken: { readonly path: string; readonly body: string }[] = []
     const url = await listening(
@@ -129,7 +129,7 @@ describe('a collector', () => {
     expect(counted()).toEqual([1, 0, 0, 0])
   })
 
-  test('that refuses some spans of a batch is believed', async () => {
+  test('that rejects some spans of a batch makes them count as failed', async () => {
     // ExportTraceServiceResponse { partial_success { rejected_spans: 1, error_message: "x" } }
     const { url } = await collector(/traces/, Buffer.from('0a050801120178', 'hex'))
     const { sink, counted, lines } = await open(url)
@@ -139,7 +139,7 @@ describe('a collector', () => {
     expect(lines.at(-1)?.fields).toMatchObject({ event: 'spans_not_exported', count: 1, reason: 'x' })
   })
 
-  test('hears the names that OpenTelemetry gives to the environment', async () => {
+  test('receives the attributes from the OpenTelemetry environment variables', async () => {
     const { url, taken } = await collector(/traces/)
     vi.stubEnv('OTEL_SERVICE_NAME', 'orders-broker')
     vi.stubEnv('OTEL_RESOURCE_ATTRIBUTES', 'team=checkout')
@@ -153,7 +153,7 @@ describe('a collector', () => {
   })
 })
 
-test('a queue that is full takes no part of a trace', async () => {
+test('a full queue drops a trace as a whole', async () => {
   const { sink, counted } = await open(await listening(net.createServer(() => {})))
   const trace = Array.from({ length: 1_000 }, () => SPAN)
   const taken = Array.from({ length: 10 }, () => sink.emit(trace, IDS))

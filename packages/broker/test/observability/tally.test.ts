@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import type { DirectoryState } from '../../src/replica/log-dirs/directory-state.ts'
 import { batchOf, type DataPlane, openDataPlane, valuesIn } from '../data-plane.ts'
 
-/** What happened, counted by the test from what it sent and what it was answered. */
+/** The test's own counts of its requests and their responses. */
 interface Tally {
   records: number
   bytes: number
@@ -77,7 +77,7 @@ async function duplicate(plane: DataPlane, tally: Tally): Promise<void> {
   tally.inByTopic.set('orders', (tally.inByTopic.get('orders') ?? 0) + 1)
 }
 
-test('what is refused counts for each of its partitions, whether its producer asked to be told or not', async () => {
+test('a rejected produce request counts for each of its partitions, also with acks=0', async () => {
   const plane = await openDataPlane({ disk: new MemoryDisk() })
   await plane.createTopic('t')
   const { cells } = plane.metrics

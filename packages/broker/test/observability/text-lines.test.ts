@@ -17,7 +17,7 @@ function written(format: LogFormat) {
   return { log, lines }
 }
 
-test('people read time, level, message and what belongs to it', () => {
+test('a text line has the time, level, message and fields', () => {
   const { log, lines } = written('text')
   log.warn('a disk is nearly full', { event: 'disk_space_low', log_dir: '/srv/my data', free_bytes: 12 })
   expect(lines).toHaveLength(1)
@@ -26,7 +26,7 @@ test('people read time, level, message and what belongs to it', () => {
   )
 })
 
-test('colours and nothing else make the difference at a terminal', () => {
+test('terminal output differs only in its colours', () => {
   const [plain, coloured] = [written('text'), written('coloured text')]
   for (const { log } of [plain, coloured]) log.info('ready', { port: 1 })
   const escape = String.fromCharCode(27)
@@ -35,7 +35,7 @@ test('colours and nothing else make the difference at a terminal', () => {
   expect(coloured.lines[0]?.replaceAll(new RegExp(`${escape}\\[\\d+m`, 'g'), '')).toBe(plain.lines[0])
 })
 
-test('a bug comes with its stack, an error of the system without, and a failed start is told elsewhere', () => {
+test('a bug has a stack trace, a system error has none, and a failed start is omitted', () => {
   const { log, lines } = written('text')
   log.error('a request handler failed', { err: new RangeError('too far') })
   expect(lines[0]).toMatch(/ERROR a request handler failed\n {4}RangeError: too far\n {4}at /)
@@ -45,7 +45,7 @@ test('a bug comes with its stack, an error of the system without, and a failed s
   expect(lines).toHaveLength(2)
 })
 
-test('what clients choose can neither begin a line nor move the cursor', () => {
+test('client input can neither begin a line nor move the cursor', () => {
   const { log, lines } = written('text')
   log.info('client said', { client_id: 'a\n18:00 FATAL', other: '\u001b[2J', err: new Error('x\r\u001b[2Jy') })
   const [first = '', ...rest] = (lines[0] ?? '').trimEnd().split('\n')

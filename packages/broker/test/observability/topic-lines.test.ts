@@ -4,7 +4,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { TopicLines } from '../../src/observability/logs/cluster-events.ts'
 import { capturedLog } from './captured-log.ts'
 
-test('topics that come, change and go have a line each; those that were there have none', () => {
+test('created, changed and deleted topics are logged; existing topics are not', () => {
   const state = new MetadataState()
   const { log, lines } = capturedLog()
   let topicLines: TopicLines | null = null

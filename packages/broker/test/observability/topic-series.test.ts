@@ -14,7 +14,7 @@ function bound(limit: () => number) {
   const texts = { include: '.*', exclude: '' }
   const choice = new TopicChoice(() => texts, patternOfSetting)
   const slots = new TopicSlots(limit, name => name === '__internal', choice)
-  /** As before a scrape. */
+  /** Applies a changed filter, as a scrape does. */
   const choose = (change: Partial<typeof texts>): void => {
     Object.assign(texts, change)
     for (const topic of slots.revise()) foldTopic(cells, topic)
@@ -32,7 +32,7 @@ function sumOf(family: Family<{ value: number }>): number {
   return Object.values(valuesOf(family)).reduce((sum, value) => sum + value, 0)
 }
 
-/** The simplest thing that could be right: who has a slot, and what is counted under which label. */
+/** The reference model: the topics with a slot, and the count under each label. */
 class Model {
   readonly #limit: number
   readonly slots = new Set<string>()
@@ -86,7 +86,7 @@ const step = fc.record({
   )
 })
 
-test('counters of topics are those of a simple model, whoever comes and goes in whatever order', () => {
+test('topic counters match the model for any order of creations and deletions', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 4 }), fc.array(step, { maxLength: 60 }), (limit, steps) => {
       const { cells, probe, choose } = bound(() => limit)
@@ -112,7 +112,7 @@ test('counters of topics are those of a simple model, whoever comes and goes in 
         known.produceResponded(Errors.NONE.code)
         model.count(topic, records)
         const shown = valuesOf(cells.topicMessagesIn)
-        // The shared label stays, at whatever it has come to, once it was needed.
+        // Once created, the __other__ series stays.
         expect({ [OVERFLOW_LABEL]: 0, ...shown }).toEqual({ [OVERFLOW_LABEL]: 0, ...Object.fromEntries(model.counts) })
       }
       expect(cells.messagesProduced.value).toBe(model.produced)
@@ -121,7 +121,7 @@ test('counters of topics are those of a simple model, whoever comes and goes in 
   )
 })
 
-test('what the partitions of a deleted topic still report is not about the topic that has its name now', () => {
+test('late reports of a deleted topic do not count for a new topic with the same name', () => {
   const { cells, probe } = bound(() => 5)
   const old = probe.forTopic('a')
   old.produced(3, 30, 'none')
@@ -133,7 +133,7 @@ test('what the partitions of a deleted topic still report is not about the topic
   expect(valuesOf(cells.topicMessagesOut)).toMatchObject({ a: 0, [OVERFLOW_LABEL]: 1 })
 })
 
-test('a deleted topic gets no slot when the choice changes', () => {
+test('a deleted topic gets no slot when the filter changes', () => {
   const { cells, probe, choose } = bound(() => 1)
   const old = probe.forTopic('a')
   old.produced(1, 1, 'none')
@@ -144,7 +144,7 @@ test('a deleted topic gets no slot when the choice changes', () => {
   expect(valuesOf(cells.topicMessagesIn)).toMatchObject({ b: 1 })
 })
 
-test('include and exclude hold for whole names, and what they leave out is not dropped for want of room', () => {
+test('include and exclude match whole names, and excluded topics do not count as dropped', () => {
   const { cells, probe, choose } = bound(() => 9)
   choose({ include: 'orders.*', exclude: '.*-tmp' })
   for (const name of ['orders', 'orders-tmp', 'my-orders']) probe.forTopic(name).produced(1, 1, 'none')
@@ -152,7 +152,7 @@ test('include and exclude hold for whole names, and what they leave out is not d
   expect(cells.topicMessagesIn.droppedCount).toBe(0)
 })
 
-test('errors and refused bytes are counted by topic; what is wrong with batches also for the whole broker', () => {
+test('errors and rejected bytes are counted by topic, and invalid batches also broker-wide', () => {
   const { cells, probe } = bound(() => 5)
   const topic = probe.forTopic('a')
   topic.rejected('CORRUPT_MESSAGE', 70)
@@ -172,7 +172,7 @@ test('errors and refused bytes are counted by topic; what is wrong with batches 
   expect([cells.producerOutOfOrder.value, cells.producersFenced.value]).toEqual([1, 1])
 })
 
-test('topics without a slot are told of once, internal ones never', () => {
+test('a topic without a slot counts as dropped once, and an internal topic never', () => {
   const { cells, probe } = bound(() => 1)
   for (const name of NAMES) {
     const topic = probe.forTopic(name)

@@ -9,7 +9,7 @@ const SPAN_ID = 'b7ad6b7169203331'
 const TRACEPARENT = `00-${TRACE_ID}-${SPAN_ID}-01`
 
 describe('traceparent', () => {
-  test('says trace, span and whether it is sampled', () => {
+  test('gives the trace id, the span id and the sampled flag', () => {
     expect(parseTraceparent(TRACEPARENT)).toEqual({ traceId: TRACE_ID, spanId: SPAN_ID, isSampled: true })
     expect(parseTraceparent(`00-${TRACE_ID}-${SPAN_ID}-02`)?.isSampled).toBe(false)
     expect(parseTraceparent(`cc-${TRACE_ID}-${SPAN_ID}-01-what-comes-later`)?.traceId).toBe(TRACE_ID)
@@ -23,7 +23,7 @@ describe('traceparent', () => {
     ['a trace id of zeros', `00-${'0'.repeat(32)}-${SPAN_ID}-01`],
     ['a span id of zeros', `00-${TRACE_ID}-${'0'.repeat(16)}-01`],
     ['a short id', `00-${TRACE_ID.slice(1)}-${SPAN_ID}-01`]
-  ])('is none with %s', (_, text) => expect(parseTraceparent(text)).toBeNull())
+  ])('is invalid with %s', (_, text) => expect(parseTraceparent(text)).toBeNull())
 })
 
 describe('the context of a batch', () => {
@@ -46,7 +46,7 @@ describe('the context of a batch', () => {
     expect(producerContext(batch(headers))?.traceId).toBe(TRACE_ID)
   })
 
-  test('is none without the header, with a wrong one, and for anything that is no batch', () => {
+  test('is null for a missing or invalid header, and for bytes that are not a batch', () => {
     expect(producerContext(batch([]))).toBeNull()
     expect(producerContext(batch([['traceparent', TRACEPARENT]], { codec: 'gzip' }))).toBeNull()
     expect(producerContext(batch([['traceparent', 'x'.repeat(55)]]))).toBeNull()
@@ -57,7 +57,7 @@ describe('the context of a batch', () => {
   })
 })
 
-test('a sampler takes the share it is told to, as evenly as can be', () => {
+test('the sampler selects the configured ratio at even intervals', () => {
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.integer({ min: 1, max: 500 }), (ratio, count) => {
       const sampler = new RatioSampler()

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { expect, test } from 'vitest'
 import { TRACING_PACKAGES, tracingFailure } from '../../src/observability/traces/tracing.ts'
 
-test('who traces without OpenTelemetry reads what to install, in the versions that are tested', () => {
+test('without OpenTelemetry, the error lists the packages to install, in the tested versions', () => {
   const manifest = fs.readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
   const { dependencies } = JSON.parse(manifest) as { readonly dependencies: Readonly<Record<string, string>> }
   const needed = Object.entries(dependencies).filter(([name]) => name.startsWith('@opentelemetry/'))
@@ -14,7 +14,7 @@ test('who traces without OpenTelemetry reads what to install, in the versions th
   expect((tracingFailure(missing) as Error).message).toContain(`npm install ${install}`)
 })
 
-test('any other failure stays what it is', () => {
+test('any other error is returned unchanged', () => {
   const other = new Error('no')
   expect(tracingFailure(other)).toBe(other)
 })

@@ -3,7 +3,7 @@ import { tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 
 test.skipIf(process.platform === 'win32')(
-  'a process whose thread pool is stuck ends all the same, with its exit code',
+  'the process exits with its exit code even if the thread pool is stuck',
   () => {
     const directory = tempDir('end-process')
     onTestFinished(() => directory.remove())

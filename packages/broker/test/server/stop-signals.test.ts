@@ -18,7 +18,7 @@ test.each(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'])('%s starts a g
   expect([signal.aborted, forced]).toEqual([true, []])
 })
 
-test('a second signal forces, unless it is the same Ctrl-C through npm, or a terminal that is closed', () => {
+test('a second signal forces an exit, unless it is the same Ctrl-C through npm, or SIGHUP', () => {
   const { source, clock, forced } = listen()
   source.emit('SIGINT')
   clock.advance(20)

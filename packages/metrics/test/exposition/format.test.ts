@@ -37,7 +37,7 @@ describe('negotiate', () => {
     expect(negotiate(accept)).toBe(format)
   })
 
-  it('answers any header, however long', () => {
+  it('handles a header of any length', () => {
     fc.assert(fc.property(fc.string(), accept => ['text', 'openmetrics'].includes(negotiate(accept))))
     expect(negotiate('text/plain,'.repeat(100_000))).toBe('text')
   })

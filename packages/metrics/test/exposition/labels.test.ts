@@ -10,17 +10,17 @@ const character = fc.oneof(
 const value = fc.array(character, { maxLength: 12 }).map(characters => characters.join(''))
 const CONTROL = /\p{Cc}/u
 
-/** What Prometheus makes of an escaped value. */
+/** Unescapes a label value as Prometheus does. */
 function read(escaped: string): string {
   return escaped.replace(/\\([\\n"])/g, (_, letter: string) => (letter === 'n' ? '\n' : letter))
 }
 
-/** What a person makes of that. */
+/** Also decodes the escaped control characters. */
 function meant(shown: string): string {
   return shown.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }
 
-test('a label value has no control characters, and can be told from every other one', () => {
+test('escaped label values have no control characters and stay distinct', () => {
   fc.assert(
     fc.property(value, original => {
       const escaped = escapeLabel(original)
@@ -32,14 +32,14 @@ test('a label value has no control characters, and can be told from every other 
   )
 })
 
-test('usual values stay what they are', () => {
+test('ordinary values are unchanged', () => {
   expect(escapeLabel('orders.v1-ü☃')).toBe('orders.v1-ü☃')
   expect(escapeLabel('C:\\xyz "a"\n')).toBe('C:\\\\xyz \\"a\\"\\n')
   expect(escapeLabel('g\u0000z')).toBe('g\\\\x00z')
   expect(escapeLabel('g\\x00z')).toBe('g\\\\x5cx00z')
 })
 
-test('whatever groups are called, the text of a scrape is text', async () => {
+test('a scrape has no control characters, for any group name', async () => {
   const metrics = createBrokerMetrics()
   for (const group of ['g\u0000z', 'a\rb\u001b[31m', 'tab\t', '\u009f', 'g\\x00z']) {
     metrics.cells.consumerGroupLag.child(group).set(1)

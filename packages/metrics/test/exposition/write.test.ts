@@ -90,7 +90,7 @@ describe('a scrape', () => {
         const metrics = createBrokerMetrics()
         fill(metrics, labels, values)
         const text = await metrics.render()
-        // It spells NaN its own way.
+        // prom-client formats NaN differently.
         expect(text).toBe((await printedByPromClient(metrics)).replaceAll(/ Nan$/gm, ' NaN'))
       }),
       { numRuns: 40 }
@@ -138,7 +138,7 @@ describe('a scrape', () => {
     expect(openmetrics).toContain('# TYPE streambus_messages_produced counter\nstreambus_messages_produced_total 3\n')
   })
 
-  it('answers an Accept header with the type of what it sends', async () => {
+  it('has the content type of the negotiated format', async () => {
     const metrics = createBrokerMetrics()
     const plain = await metrics.expose(undefined)
     expect(plain.contentType).toBe('text/plain; version=0.0.4; charset=utf-8')
@@ -148,7 +148,7 @@ describe('a scrape', () => {
     expect(open.pieces.at(-1)?.endsWith('# EOF\n')).toBe(true)
   })
 
-  it('leaves names of other software out when they are turned off', async () => {
+  it('omits the compatibility names when they are disabled', async () => {
     const metrics = createBrokerMetrics()
     let isServed = true
     metrics.serveCompatibility(() => isServed)
@@ -163,7 +163,7 @@ describe('a scrape', () => {
 describe('exemplars', () => {
   const trace = { traceId: '4bf92f3577b34da6a3ce929d0e0e4736', spanId: '00f067aa0ba902b7', timeMs: 1_700_000_000_123 }
 
-  it('stand behind the bucket that they were counted in, the last of each, and in OpenMetrics only', async () => {
+  it('follow their bucket, the latest for each, and only in OpenMetrics', async () => {
     const metrics = createBrokerMetrics()
     const { produceLatency } = metrics.cells
     for (const [value, spanId] of [
@@ -184,7 +184,7 @@ describe('exemplars', () => {
     expect(await metrics.render()).not.toContain(trace.traceId)
   })
 
-  it('are left out when their ids are none, and never for what is no number', async () => {
+  it('are omitted for invalid ids and for NaN', async () => {
     const metrics = createBrokerMetrics()
     const { produceLatency } = metrics.cells
     produceLatency.setExemplar({ ...trace, value: 1, traceId: '"} 1\n' })

@@ -8,7 +8,7 @@ import {
   worstOf
 } from '../../../src/cluster-view/lag/burrow.ts'
 
-/** The rules word by word, with a loop for each "any", "all" and "from one to the next". */
+/** A literal transcription of Burrow's rules, as the reference implementation. */
 function judge({ commits, recentEndOffsets, currentLag, nowMs, allowedLag = 0 }: StatusQuestion): LagStatus {
   const count = commits.length
   if (count === 0) return 'OK'
@@ -48,7 +48,7 @@ const commit = fc.record({
   lag: fc.oneof({ weight: 5, arbitrary: fc.nat(6) }, { weight: 1, arbitrary: fc.constant(null) })
 })
 
-test('the judgement is that of the rules word by word', () => {
+test('the status matches a literal transcription of the rules', () => {
   const seen = new Set<LagStatus>()
   fc.assert(
     fc.property(
@@ -81,22 +81,22 @@ function every100s(...pairs: [offset: number, lag: number | null][]): CommitSamp
   return pairs.map(([offset, lag], i) => ({ offset, timeMs: (i + 1 + 5 - pairs.length) * 100_000, lag }))
 }
 
-describe('what happens to a group that is watched', () => {
+describe('the status of a group over time', () => {
   const falling = every100s([1000, 50], [2000, 100], [3000, 150], [4000, 200], [5000, 250])
   const at = (nowMs: number, commits: readonly CommitSample[], rest: Partial<StatusQuestion> = {}) =>
     statusOf({ commits, recentEndOffsets: [99_999], currentLag: 200, nowMs, ...rest })
 
-  test('it falls behind: WARN, and OK as soon as the lag has fallen once', () => {
+  test('a group that falls behind is WARN, and OK as soon as its lag decreases', () => {
     expect(at(600_000, falling)).toBe('WARN')
     expect(at(600_000, every100s([1000, 50], [2000, 100], [3000, 90], [4000, 200], [5000, 250]))).toBe('OK')
   })
 
-  test('it stops committing: STOP after as long as the window is wide, and not in the moment itself', () => {
+  test('a group that stops committing is STOP once the span of its window has passed', () => {
     expect(at(900_000, falling)).toBe('WARN')
     expect(at(900_001, falling)).toBe('STOP')
   })
 
-  test('it had no lag some time ago and stopped: STOP; it had none lately: not yet', () => {
+  test('a stopped group is STOP unless it recently had no lag', () => {
     const once = every100s([1000, 0], [2000, 50], [3000, 100], [4000, 150], [5000, 200])
     expect(at(600_000, once)).toBe('OK')
     expect(at(1_000_000, once)).toBe('STOP')
@@ -104,12 +104,12 @@ describe('what happens to a group that is watched', () => {
     expect(at(1_000_000, once, { currentLag: 0 })).toBe('OK')
   })
 
-  test('it commits the same offset again and again: STALL', () => {
+  test('a group that keeps committing the same offset is STALL', () => {
     expect(at(600_000, every100s([1000, 100], [1000, 100], [1000, 100]))).toBe('STALL')
     expect(at(600_000, every100s([1000, 0], [1000, 100], [1000, 100]))).toBe('OK')
   })
 
-  test('it goes back: REWIND, even when it had no lag before, until it is where it was', () => {
+  test('a group that commits a lower offset is REWIND until it reaches its previous offset', () => {
     expect(at(600_000, every100s([1000, 0], [2000, 0], [3000, 0], [1000, 2500], [2000, 2000]))).toBe('REWIND')
     expect(at(600_000, every100s([1000, 9], [2000, 9], [3000, 9], [1000, 2500], [3000, 2000]))).toBe('OK')
   })

@@ -8,7 +8,7 @@ const commits = fc.array(
   { maxLength: 40 }
 )
 
-test('a window holds the last commits; those that come too soon take the place of the one before', () => {
+test('a window holds the last commits; a commit within the minimum distance replaces the previous one', () => {
   fc.assert(
     fc.property(commits, fc.integer({ min: 1, max: 6 }), fc.nat(20), (all, commitsMax, minDistanceMs) => {
       const window = new CommitWindow({ commitsMax, minDistanceMs })
@@ -29,7 +29,7 @@ test('a window holds the last commits; those that come too soon take the place o
   )
 })
 
-test('a full window of the default is a minute wide, however often a group commits', () => {
+test('a full default window spans a minute, however often the group commits', () => {
   fc.assert(
     fc.property(fc.integer({ min: 10, max: 30_000 }), fc.nat(1_000), (everyMs, jitterMs) => {
       const window = new CommitWindow()
@@ -44,6 +44,6 @@ test('a full window of the default is a minute wide, however often a group commi
   )
 })
 
-test('a window without room is refused', () => {
+test('a window of size 0 is rejected', () => {
   expect(() => new CommitWindow({ commitsMax: 0, minDistanceMs: 0 })).toThrow('commitsMax must be at least 1, got 0')
 })

@@ -12,7 +12,7 @@ const steps = fc.array(
   { maxLength: 60 }
 )
 
-test('each group and partition has a window of its own, as long as there is room', () => {
+test('each group and partition has its own window, up to the limit', () => {
   fc.assert(
     fc.property(steps, fc.integer({ min: 0, max: 6 }), (all, windowsMax) => {
       const windows = new CommitWindows({ windowsMax, window: { commitsMax: 3, minDistanceMs: 0 } })

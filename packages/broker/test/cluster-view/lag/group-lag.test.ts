@@ -42,7 +42,7 @@ async function commitAs(groupId: string, offsets: Record<number, number>): Promi
 
 const lag = () => plane.lag.groups.one(GROUP)
 
-test('a paused consumer is as many seconds behind as its oldest unread record is old, also when nothing comes', async () => {
+test('the lag in seconds of a paused consumer is the age of its oldest unread record, also on an idle topic', async () => {
   await produce(3)
   await commit({ 0: 1 })
   plane.clock.advance(5_000)
@@ -57,7 +57,7 @@ test('a paused consumer is as many seconds behind as its oldest unread record is
   expect(await lag()).toMatchObject({ lag: 0, lagSeconds: 0 })
 })
 
-test('lag is that of all partitions that have an offset; others the group has not begun to read', async () => {
+test('the lag covers only the partitions with a committed offset', async () => {
   await produce(3, 0)
   await produce(5, 1)
   await commit({ 0: 1 })
@@ -85,7 +85,7 @@ test('a group is found in the shard that it belongs to', async () => {
   expect(await plane.lag.groups.one('group-0')).toBeNull()
 })
 
-test('records deleted before they are read are no lag: they are lost, which is news for a day', async () => {
+test('records deleted before they are read count as lost for a day, and not as lag', async () => {
   await produce(10)
   await commit({ 0: 2 })
   plane.leader('t', 0).deleteRecordsBefore(6)
@@ -97,7 +97,7 @@ test('records deleted before they are read are no lag: they are lost, which is n
   const lost = { lag: 4, lostRecords: 4, logStartOffset: 6 }
   expect(await later(0)).toMatchObject({ ...lost, newlyLostRecords: 4 })
   const sixDays = 6 * 86_400
-  // What is left is still at risk, and worth saving.
+  // The remaining records are still at risk.
   expect((await later(3_600_000))?.headroomSeconds).toBeGreaterThan(sixDays)
   expect(await later(22 * 3_600_000)).toMatchObject({ ...lost, newlyLostRecords: 4 })
   expect(await later(3 * 3_600_000)).toMatchObject({ ...lost, newlyLostRecords: 0, headroomSeconds: Infinity })
@@ -105,7 +105,7 @@ test('records deleted before they are read are no lag: they are lost, which is n
   expect(await later(3_600_000)).toMatchObject({ lag: 0, lostRecords: 8, newlyLostRecords: 0, status: 'OK' })
 })
 
-test('a group that goes on behind lost records is told of them for an hour', async () => {
+test('lost records are reported for an hour after the group has skipped them', async () => {
   await produce(10)
   await commit({ 0: 2 })
   plane.leader('t').deleteRecordsBefore(6)
@@ -120,7 +120,7 @@ test('a group that goes on behind lost records is told of them for an hour', asy
   expect((await lag())?.partitions[0]).toMatchObject({ lag: 0, lostRecords: 0, newlyLostRecords: 0 })
 })
 
-test('an offset of a topic that is gone counts nothing, as long as it is there', async () => {
+test('an offset of a deleted topic adds no lag', async () => {
   await produce(10)
   await commit({ 0: 2 })
   const repair = plane.disk.failAlways('write', { code: 'ENOSPC', path: '__consumer_offsets' })
@@ -134,7 +134,7 @@ test('an offset of a topic that is gone counts nothing, as long as it is there',
   expect(await lag()).toMatchObject({ lag: 0, partitions: [] })
 })
 
-test('who goes on committing the same offset while records come has stalled; who stops has stopped', async () => {
+test('a group that repeats its offset while records arrive is STALL; one that stops committing is STOP', async () => {
   await produce(10)
   for (let i = 0; i < 10; i++) {
     await commit({ 0: 1 })
@@ -149,7 +149,7 @@ test('who goes on committing the same offset while records come has stalled; who
 })
 
 describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
-  /** One record comes before each commit. Says the status after each of them. */
+  /** Produces one record before each commit. Returns the status after each commit. */
   async function statuses(forMs: number, offsetAt: (i: number) => number, from = 0) {
     const seen: (string | null | undefined)[] = []
     for (let i = from; (i - from) * everyMs <= forMs; i++) {
@@ -161,7 +161,7 @@ describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
     return seen
   }
 
-  test('and never gets on has stalled, after a minute', async () => {
+  test('and never advances is STALL after a minute', async () => {
     const seen = await statuses(120_000, () => 0)
     const at = seen.indexOf('STALL') * everyMs
     expect(at).toBeGreaterThanOrEqual(60_000)
@@ -169,7 +169,7 @@ describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
     expect(new Set(seen.slice(at / everyMs))).toEqual(new Set(['STALL']))
   })
 
-  test('and stops getting on has stalled within two minutes, and is well once it has read all', async () => {
+  test('and stops advancing is STALL within two minutes, and OK once it has caught up', async () => {
     const count = 120_000 / everyMs
     expect(new Set(await statuses(120_000, i => i + 1))).toEqual(new Set(['OK']))
     const seen = await statuses(120_000, () => count, count + 1)
@@ -180,7 +180,7 @@ describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
     expect((await statuses(0, i => i + 1, 2 * count + 1)).at(-1)).toBe('OK')
   })
 
-  test('and goes back is seen to have, for the best part of a minute', async () => {
+  test('and rewinds is REWIND for most of a minute', async () => {
     const count = 200_000 / everyMs
     await statuses(200_000, i => i)
     const seen = await statuses(50_000, () => Math.floor(count / 2), count + 1)
@@ -188,14 +188,14 @@ describe.each([1_000, 5_000])('a group that commits each %i ms', everyMs => {
     expect(seen.filter(status => status === 'REWIND').length * everyMs).toBeGreaterThanOrEqual(45_000)
   })
 
-  test('and gets on slower than records come is warned of', async () => {
+  test('and advances more slowly than the producer is WARN', async () => {
     const seen = await statuses(200_000, i => Math.floor(i / 2))
     expect(seen.at(-1)).toBe('WARN')
     expect(seen.indexOf('WARN') * everyMs).toBeLessThanOrEqual(70_000)
   })
 })
 
-test('a lag that grows is seen to grow', async () => {
+test('a growing lag has the trend growing', async () => {
   await commit({ 0: 0 })
   for (let i = 0; i < 12; i++) {
     await produce(20)
@@ -205,7 +205,7 @@ test('a lag that grows is seen to grow', async () => {
   expect((await lag())?.trend?.recordsPerSecond).toBeCloseTo(2, 0)
 })
 
-test('a group that commits once and is never heard of again has stopped, after a minute', async () => {
+test('a group that commits only once is STOP after a minute', async () => {
   await produce(5)
   await commit({ 0: 2 })
   plane.clock.advance(50_000)
@@ -215,7 +215,7 @@ test('a group that commits once and is never heard of again has stopped, after a
   expect((await lag())?.status).toBe('STOP')
 })
 
-test('the gauges are those of the groups there are', async () => {
+test('only existing groups have gauges', async () => {
   const metrics = createBrokerMetrics()
   const view = { groups: () => plane.lag.groups.all(), committedOffsets: () => plane.lag.groups.offsetCount }
   bindLag(metrics, { view, clock: plane.clock, groupsMax: () => 500, budget: new SeriesBudget(metrics, () => 20_000) })

@@ -89,7 +89,7 @@ async function makeGroups(count: number): Promise<string[]> {
   return ids
 }
 
-/** Gives `asked` one turn after the other; `between` each two of them. */
+/** Runs event loop turns until `asked` settles, and calls `between` after each. */
 async function finish<T>(asked: Promise<T>, between: (turn: number) => Promise<void> = async () => {}) {
   let isDone = false
   const done = (): void => void (isDone = true)
@@ -113,7 +113,7 @@ function byId(views: readonly GroupLagView[]): GroupLagView[] {
   return views.toSorted((a, b) => (a.group.groupId < b.group.groupId ? -1 : 1))
 }
 
-test('many groups take many turns, and the result is that of one moment when nothing changes', async () => {
+test('many groups are measured in time slices, with a consistent result', async () => {
   const ids = await makeGroups(40)
   const { result, turns } = await finish(lag.all())
   expect(turns).toBeGreaterThan(5)
@@ -126,7 +126,7 @@ test('many groups take many turns, and the result is that of one moment when not
   })
 })
 
-test('one large group takes many turns, too', async () => {
+test('one large group is measured in time slices too', async () => {
   await plane.createTopic('wide', 100)
   commit('large', 'wide', Array(100).fill(0))
   await plane.settle()
@@ -139,7 +139,7 @@ test('one large group takes many turns, too', async () => {
   expect(gone.result).toBeNull()
 })
 
-test('a stop in between ends it: logs that are closed are not read', async () => {
+test('a shutdown ends the round without reading closed logs', async () => {
   await makeGroups(40)
   const seen = slowLookUps(0)
   const { result, turns } = await finish(lag.all(), async turn => {
@@ -153,7 +153,7 @@ test('a stop in between ends it: logs that are closed are not read', async () =>
   expect(turns).toBeGreaterThan(2)
 })
 
-test('a stop ends a look at where groups are, too, in the middle of counting', async () => {
+test('a shutdown also interrupts the sampling of groups while it counts records', async () => {
   await makeGroups(2)
   let count = 0
   for (const partition of plane.partitions.all()) {
@@ -173,9 +173,9 @@ test('a stop ends a look at where groups are, too, in the middle of counting', a
   expect(count).toBe(2)
 })
 
-test('looking where partitions are takes turns, and a second look does not begin before the first one has ended', async () => {
+test('partitions are sampled in time slices, and sampling runs do not overlap', async () => {
   await makeGroups(40)
-  // Later ones see the lag move only if each of them is a sample.
+  // The trend changes only if each later call takes a sample.
   const growing = async (): Promise<void> => {
     plane.clock.advance(10_000)
     await produce('t', 0, 1_000)
@@ -200,7 +200,7 @@ test('looking where partitions are takes turns, and a second look does not begin
   expect((await finish(lag.one('group-39'))).result?.trend).toBeNull()
 })
 
-test('who asks meanwhile, or a moment later, gets the same computation; groups that are gone are not in it', async () => {
+test('concurrent and closely following callers share one result, without deleted groups', async () => {
   const ids = await makeGroups(40)
   const find = vi.spyOn(plane.partitions, 'leader')
   const first = lag.all()
@@ -219,7 +219,7 @@ test('who asks meanwhile, or a moment later, gets the same computation; groups t
   expect(find).toHaveBeenCalled()
 })
 
-/** One that takes `ms` by the busy clock, for every partition. */
+/** Makes each partition's lookup take `ms` on the busy clock. */
 function slowLookUps(ms: number): { count: number } {
   const seen = { count: 0 }
   for (const partition of plane.partitions.all()) {
@@ -235,7 +235,7 @@ function slowLookUps(ms: number): { count: number } {
   return seen
 }
 
-test('a turn ends with the look-up that takes it beyond its time', async () => {
+test('a time slice ends after the lookup that exceeds its limit', async () => {
   await makeGroups(20)
   const seen = slowLookUps(8)
   const counts: number[] = []
@@ -245,7 +245,7 @@ test('a turn ends with the look-up that takes it beyond its time', async () => {
   expect(byId(result)).toEqual(byId(await lagBy(plane.clock).groups.all()))
 })
 
-test('a round reads logs for two seconds and no longer; the next one goes on behind it until all is known', async () => {
+test('a round reads logs for at most two seconds, and the next round resumes there', async () => {
   const ids = await makeGroups(20)
   const pairs = ids.length * 5
   const seen = slowLookUps(100)
@@ -271,7 +271,7 @@ test('a round reads logs for two seconds and no longer; the next one goes on beh
   expect(seen.count).toBe(0)
 })
 
-/** A search that takes `calls` of them to come to its end. */
+/** Makes a search need `calls` calls to complete. */
 function longSearch(topicName: string, calls: number): { count: number } {
   const partition = plane.partitions.find(topicName, 0) as Replica
   const findUnread = partition.findUnread.bind(partition)
@@ -293,7 +293,7 @@ function longSearch(topicName: string, calls: number): { count: number } {
   return seen
 }
 
-test('a search that has far to go takes several turns of one round', async () => {
+test('a long search spans several time slices of one round', async () => {
   await makeGroups(1)
   const seen = longSearch('u', 7)
   const counts: number[] = []
@@ -303,7 +303,7 @@ test('a search that has far to go takes several turns of one round', async () =>
   expect(result?.lagSeconds).toBe(7)
 })
 
-test('a search that gets no further, or takes all the time that there is, ends without an age', async () => {
+test('a search that makes no progress or exhausts the budget gives no age', async () => {
   await makeGroups(1)
   const endless = longSearch('u', Number.POSITIVE_INFINITY)
   expect((await finish(lag.one('group-0'))).result).toMatchObject({ lag: 38, lagSeconds: null })
@@ -316,7 +316,7 @@ test('a search that gets no further, or takes all the time that there is, ends w
   expect(unreadable).toHaveBeenCalledTimes(2)
 })
 
-test('a topic that is deleted in the middle of a search ends it', async () => {
+test('deleting a topic ends a search in it', async () => {
   await makeGroups(1)
   const seen = longSearch('u', Number.POSITIVE_INFINITY)
   await finish(lag.one('group-0'), async turn => {
@@ -325,7 +325,7 @@ test('a topic that is deleted in the middle of a search ends it', async () => {
   expect(seen.count).toBeLessThan(6)
 })
 
-test('when all groups move all the time, each of them has its turn at the look-ups, one that is too large or not', async () => {
+test('no group is starved of lookups when all groups keep advancing, even if one is too large for a round', async () => {
   const ids = await makeGroups(20)
   await plane.createTopic('wide', 25)
   for (let index = 0; index < 25; index++) await produce('wide', index, 10)
@@ -345,7 +345,7 @@ test('when all groups move all the time, each of them has its turn at the look-u
   expect([...known].toSorted()).toEqual(ids.filter(id => id !== 'group-3').toSorted())
 })
 
-test('a leader forgets the oldest unread record of a pair that no coordinator asks about', async () => {
+test('a leader evicts the cached unread record once no coordinator requests it', async () => {
   await makeGroups(1)
   const seen = slowLookUps(0)
   const round = async (): Promise<number> => {
@@ -424,12 +424,12 @@ function idsNow(): Set<string> {
   return new Set([...plane.groups.runtime.shards()].flatMap(shard => [...shard.groups()].map(each => each.groupId)))
 }
 
-/** Of the lines `name{group="…",…}` of a scrape, the labels. */
+/** The labels of the `name{group="…",…}` lines in a scrape. */
 function seriesOf(text: string, name: string): string[] {
   return [...text.matchAll(new RegExp(`^${name}\\{(.*)\\} `, 'gm'))].map(match => match[1] as string)
 }
 
-test('whatever changes between two turns, groups that stay are there once with numbers that fit together', async () => {
+test('despite changes between time slices, each remaining group appears once with consistent values', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.array(CHANGES, { maxLength: 3 }), { maxLength: 8, size: 'max' }), async all => {
       plane = await openDataPlane()

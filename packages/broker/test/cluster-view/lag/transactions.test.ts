@@ -20,7 +20,7 @@ async function openPlane(): Promise<void> {
   await plane.settle()
 }
 
-/** As the transaction coordinator lets it in. Without a producer: outside of any transaction. */
+/** Appends a batch as if the coordinator had verified it. Without a producer, the batch is not transactional. */
 async function write(count: number, producerId = 7): Promise<void> {
   const leader = plane.leader('t')
   const builder = new RecordBatchBuilder()
@@ -56,7 +56,7 @@ async function lagAfter(ms: number) {
   return [found?.lag, found?.lagSeconds, found?.status, partition?.isHeldBack]
 }
 
-/** Ten times with 10 s in between: enough for a judgement. */
+/** Commits ten times, 10 s apart, which fills the commit window. */
 async function reads(step: (round: number) => Promise<void>): Promise<void> {
   for (let round = 0; round < 10; round++) {
     await step(round)
@@ -64,7 +64,7 @@ async function reads(step: (round: number) => Promise<void>): Promise<void> {
   }
 }
 
-test('who has read every record is not behind, whatever markers and aborted records follow', async () => {
+test('a group that has read every record has no lag, despite trailing markers and aborted records', async () => {
   await reads(async round => {
     await write(1)
     await end(true)
@@ -85,7 +85,7 @@ test('who has read every record is not behind, whatever markers and aborted reco
   expect(await lagAfter(600_000)).toEqual([1, 605, 'STOP', false])
 })
 
-test('a group that waits for an open transaction has not stopped, but is as far behind as that is old', async () => {
+test('a group that waits for an open transaction is not STOP, and lags by the age of that transaction', async () => {
   await reads(async round => {
     await write(1)
     await end(true)
@@ -98,7 +98,7 @@ test('a group that waits for an open transaction has not stopped, but is as far 
   expect(await lagAfter(600_000)).toEqual([2, 1_801, 'STOP', false])
 })
 
-test('who commits the same offset while transactions are aborted is well, also when a record has just come', async () => {
+test('a group that repeats its offset while transactions abort is OK, even just after a new record', async () => {
   await write(1)
   await end(true)
   await reads(async () => {
@@ -128,10 +128,10 @@ const STEPS: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ do: fc.constant('commit'), to: fc.nat(1_000) })
 )
 
-test('the lag of a group is how many records it will still get, if what is open is committed', async () => {
+test('the lag is the number of records that the group will receive if the open transactions commit', async () => {
   const run = async (steps: readonly Step[]): Promise<void> => {
     await openPlane()
-    /** What is at each offset: a record for readers, or a producer's that is open, or nothing for them. */
+    /** The content of each offset: a readable record, a record of an open transaction, or neither. */
     let log: ('record' | 'nothing' | number)[] = []
     let committed = 0
     await commit(committed)

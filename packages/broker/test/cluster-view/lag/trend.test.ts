@@ -6,7 +6,7 @@ function line(perSecond: number, count: number, startMs = 1_700_000_000_000): La
   return Array.from({ length: count }, (_, i) => ({ timeMs: startMs + i * 15_000, lag: 10_000 + perSecond * 15 * i }))
 }
 
-test('the slope of a line is found exactly, also with times as large as they are', () => {
+test('the slope of a line is exact, even with epoch timestamps', () => {
   for (const perSecond of [-100, -0.5, 0.5, 7, 1000]) {
     const trend = trendOf(line(perSecond, 20))
     expect(trend?.recordsPerSecond).toBeCloseTo(perSecond, 9)
@@ -15,7 +15,7 @@ test('the slope of a line is found exactly, also with times as large as they are
   expect(trendOf(line(0, 20))).toEqual({ recordsPerSecond: 0, direction: 'steady' })
 })
 
-test('no other line is nearer to the samples', () => {
+test('the slope minimizes the squared error', () => {
   const sample = fc.record({ timeMs: fc.nat(10_000), lag: fc.nat(1000) })
   fc.assert(
     fc.property(fc.array(sample, { maxLength: 12 }), samples => {
@@ -46,7 +46,7 @@ test('a group that commits in large steps is steady, one that loses a little eac
   expect(trendOf(losing)?.direction).toBe('growing')
 })
 
-test('the scatter is that of a line through few points: with the first two samples alike it may be chance', () => {
+test('with few samples, a slope within the standard error is steady', () => {
   const of = (...lags: number[]) => trendOf(lags.map((lag, i) => ({ timeMs: i * 1000, lag })))?.direction
   expect(of(0, 0, 100)).toBe('steady')
   expect(of(0, 10, 100)).toBe('growing')
@@ -65,7 +65,7 @@ test('two samples are on a line, however large the numbers are', () => {
   )
 })
 
-test('less than one record over the window is no trend; two moments are enough for one', () => {
+test('a change of less than one record is steady, and two samples suffice for a trend', () => {
   expect(trendOf([{ timeMs: 0, lag: 5 }])).toBeNull()
   const two = (lag: number) =>
     trendOf([

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { watchEventLoop } from '../../../src/http/diagnostics.ts'
 
 test('measures how late ticks are, and leaves no timer', async () => {
-  // Each step moves the clock at once, as a busy event loop does: the tick that was due in it is late by the rest.
+  // Each step advances the clock at once, like a blocked event loop, so the pending timer fires late.
   const steps = fc.array(fc.integer({ min: 10, max: 500 }), { minLength: 1, maxLength: 100 })
   await fc.assert(
     fc.asyncProperty(steps, async advances => {
@@ -24,7 +24,7 @@ test('measures how late ticks are, and leaves no timer', async () => {
   )
 })
 
-test('ends at once when nobody waits for it any more', async () => {
+test('returns immediately when aborted', async () => {
   const clock = new ManualClock()
   const over = new AbortController()
   const watching = watchEventLoop(clock, 60_000, over.signal)
@@ -36,7 +36,7 @@ test('ends at once when nobody waits for it any more', async () => {
   expect(clock.timerCount).toBe(0)
 })
 
-/** Time jumps, and what has become due meanwhile runs once, late. */
+/** A clock that jumps, and then runs each overdue timer once. */
 class SteppingClock extends ManualClock {
   #skippedMs = 0
 

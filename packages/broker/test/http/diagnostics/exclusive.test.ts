@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Exclusive } from '../../../src/http/diagnostics.ts'
 
-test('lets one in at a time; leaving twice lets nobody else out', () => {
+test('admits one holder at a time, and a second release does not affect the next holder', () => {
   fc.assert(
     fc.property(fc.array(fc.nat({ max: 9 }), { maxLength: 100 }), steps => {
       const exclusive = new Exclusive()

@@ -20,7 +20,7 @@ const SAMPLE: Sample = {
   diskFree: 2
 }
 
-/** One life of a broker. */
+/** Simulates one run of a broker. */
 function start(backend: MemoryBackend, clock: ManualClock) {
   const { log, lines } = capturedLog()
   const timelines = new GroupTimelines()

@@ -114,7 +114,7 @@ test.each<[string, object, unknown, unknown]>([
   })
 })
 
-test('a small batch that takes long is validated in turns', async () => {
+test('a small batch that is slow to validate is validated in time slices', async () => {
   const clock = new ManualClock()
   const { checks } = await checksOf({ type: 'number' }, clock)
   const batch = batchOf(...Array(100).fill(1))

@@ -12,7 +12,7 @@ function response(status: number, text: string): RegistryResponse {
   return { status, contentType: 'application/json', text, route: '/subjects' }
 }
 
-/** `places`: where the topic is led, from one look to the next. */
+/** `places` lists the leader of `_schemas` at each successive lookup. */
 function rig(places: SchemaPlace[], answers: { here?: RegistryResponse; there?: RegistryResponse | null }) {
   const clock = new ManualClock()
   const asked: unknown[] = []
@@ -40,7 +40,7 @@ function rig(places: SchemaPlace[], answers: { here?: RegistryResponse; there?: 
   return { route, asked, settled }
 }
 
-test('a request is answered where the topic is led', async () => {
+test('a request is handled by the leader of _schemas', async () => {
   const { route, asked, settled } = rig([2], { there: response(200, 'there') })
   expect((await settled(route.handle(request()))).text).toBe('there')
   const { query: _, ...rest } = request()
@@ -60,7 +60,7 @@ test('a request waits while the topic has no leader, and is then forwarded to th
   expect((await offline.settled(offline.route.handle(request()))).status).toBe(503)
 })
 
-test('what may have been deleted is not deleted again', async () => {
+test('a DELETE with an unknown outcome is not retried', async () => {
   const { route, asked, settled } = rig([2], { there: null })
   expect((await settled(route.handle(request('DELETE')))).status).toBe(503)
   expect(asked).toHaveLength(1)

@@ -56,7 +56,7 @@ test('a topic that cannot be read does not look like one without schemas', async
   expect([await api.catalogue(), await api.recordReader()]).toMatchObject([{ problem }, { problem }])
 })
 
-test('records that cannot be read make the topic unusable, also for whoever asks soon after', async () => {
+test('unreadable records make the topic unusable, also for the next request', async () => {
   const plane = await openDataPlane({ settings: { isCompacted: true } })
   await plane.createTopic('orders')
   const record = { key: Buffer.from('a'), value: Buffer.from('b'), headers: [], timestamp: 1_700_000_000_000 }

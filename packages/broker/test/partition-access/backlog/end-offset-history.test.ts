@@ -8,7 +8,7 @@ interface Sample {
   readonly highWatermark: number
 }
 
-/** Growth and time, now and then a step back of either. */
+/** Steps of log growth and time, with occasional backward steps. */
 const steps = fc.array(
   fc.record({
     ms: fc.oneof({ weight: 9, arbitrary: fc.nat(20) }, { weight: 1, arbitrary: fc.integer({ min: -30, max: 0 }) }),
@@ -30,7 +30,7 @@ function samplesOf(all: readonly { ms: number; records: number; behind: number }
   return samples
 }
 
-/** What is left when all that contradicts a newer sample is gone. */
+/** The samples that no later sample invalidates. */
 function believable(samples: readonly Sample[]): Sample[] {
   return samples.filter((sample, i) =>
     samples
@@ -44,8 +44,8 @@ function believable(samples: readonly Sample[]): Sample[] {
   )
 }
 
-// A clock that steps back over an idle time takes all of it: then the bounds may be wider than they had to be.
-test('bounds are those of all samples while there is room and the clock goes on', () => {
+// A backward clock step into an idle period drops all of it, so the bounds may be wider than necessary.
+test('the bounds are exact while the buffer is not full and the clock advances', () => {
   fc.assert(
     fc.property(steps, fc.integer({ min: 5, max: 30 }), (all, offset) => {
       const history = new EndOffsetHistory(100)
@@ -61,7 +61,7 @@ test('bounds are those of all samples while there is room and the clock goes on'
   )
 })
 
-test('without room the bounds get wider and never wrong, and the first sample stays', () => {
+test('with a full buffer the bounds widen but stay correct, and the first sample is kept', () => {
   fc.assert(
     fc.property(steps, fc.nat(200), fc.integer({ min: 4, max: 9 }), (all, offset, samplesMax) => {
       const history = new EndOffsetHistory(samplesMax)
@@ -82,14 +82,14 @@ test('without room the bounds get wider and never wrong, and the first sample st
   )
 })
 
-test('the past gets coarser with its distance: the first sample and the newest ones stay', () => {
+test('older samples are thinned, while the first and the newest are kept', () => {
   const history = new EndOffsetHistory(8)
   for (let i = 0; i < 1000; i++) history.add(i * 10, { logEndOffset: i, highWatermark: i })
   expect(history.appendedAfterMs(0)).toBe(0)
   expect(history.watermarksSince(9950)).toEqual([995, 996, 997, 998, 999])
 })
 
-test('an idle partition takes two samples: when it began and how long it has lasted', () => {
+test('an idle period needs only two samples, for its start and its end', () => {
   const history = new EndOffsetHistory(8)
   for (let timeMs = 0; timeMs <= 1000; timeMs += 10) history.add(timeMs, { logEndOffset: 5, highWatermark: 5 })
   history.add(1010, { logEndOffset: 8, highWatermark: 7 })
@@ -104,7 +104,7 @@ test('an idle partition takes two samples: when it began and how long it has las
   expect(history.appendedAfterMs(8)).toBe(1040)
 })
 
-test('the pace needs two samples, and starts at the first when it is asked for more than is known', () => {
+test('the growth rate needs two samples, and starts at the first one for an earlier time', () => {
   const history = new EndOffsetHistory()
   expect(history.recordsPerSecondSince(0)).toBe(0)
   history.add(1000, { logEndOffset: 0, highWatermark: 0 })
@@ -116,6 +116,6 @@ test('the pace needs two samples, and starts at the first when it is asked for m
   expect(history.recordsPerSecondSince(9999)).toBe(40)
 })
 
-test('fewer than four samples are refused', () => {
+test('a capacity below four samples is rejected', () => {
   expect(() => new EndOffsetHistory(3)).toThrow('samplesMax must be at least 4, got 3')
 })

@@ -30,7 +30,7 @@ export interface RecordStep {
   readonly time: number | null
 }
 
-/** What happens to a log that groups read. Numbers are taken modulo what is there. */
+/** An operation on the log. Numbers are taken modulo the valid range. */
 export type LogStep =
   | {
       readonly do: 'append'
@@ -47,12 +47,12 @@ export type LogStep =
 
 interface Transaction {
   readonly firstOffset: number
-  /** Of its marker; Infinity while it is open. */
+  /** The offset of the transaction's marker; Infinity while it is open. */
   endOffset: number
   isAborted: boolean
 }
 
-/** A record as it was appended. Markers are none. */
+/** An appended record. Transaction markers are not included. */
 interface Row {
   readonly offset: number
   readonly timestamp: number
@@ -70,7 +70,7 @@ interface Batch {
 
 const PLAIN = { codec: 'none', logAppendTimeMs: -1, producerId: -1, baseSequence: -1, isControl: false } as const
 
-/** A real log on a simulated disk, and beside it a dumb list of its records. */
+/** A real log on a simulated disk, with a plain list of its records as the model. */
 export class LogRun {
   readonly clock = new ManualClock()
   readonly disk = new MemoryDisk({ syncs: 'manual' })
@@ -92,7 +92,7 @@ export class LogRun {
     return this.clock.wallMs()
   }
 
-  /** As a broker's partition has it; a restart makes another one. */
+  /** The log as a broker's partition presents it. A restart replaces this object. */
   partition(): ReadPartition<Unread> {
     const { log } = this
     const highWatermark = () => this.highWatermark
@@ -160,7 +160,7 @@ export class LogRun {
     }
   }
 
-  /** The first record from `offset` on that a consumer may be handed: what a search of everything finds. */
+  /** The first record at or after `offset` that a consumer would receive, found by a linear search. */
   oldestUnread(offset: number): { offset: number; timestamp: number } | null {
     const from = Math.max(offset, this.log.logStartOffset)
     for (const { offset: at, timestamp, transaction } of this.#rows) {
@@ -217,7 +217,7 @@ export class LogRun {
     return baseOffset
   }
 
-  /** Also without an open transaction, as for a partition that got no records in it. */
+  /** Writes a marker even without an open transaction, as for a partition that received no records in it. */
   #end(producerId: number, isAbort: boolean): void {
     if (!this.#sequences.has(producerId)) return
     const record = { key: Buffer.from([0, 0, 0, isAbort ? 0 : 1]), value: Buffer.alloc(6), timestamp: this.nowMs }
@@ -231,12 +231,12 @@ export class LogRun {
 
   #sync(): void {
     this.log.requestSync()
-    // One that was under way did not cover everything.
+    // An fsync that was already in flight did not cover all writes.
     this.disk.completeSyncs()
     this.disk.completeSyncs()
   }
 
-  /** What is left is read back: which records go is for the tests of compaction. */
+  /** Reads the surviving records back. The compaction tests check which ones are removed. */
   #compact(): void {
     if (this.#config.retentionMs >= 0) return
     const { log, disk, clock, highWatermark, lastStableOffset } = this

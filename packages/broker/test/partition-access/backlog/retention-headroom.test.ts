@@ -13,7 +13,7 @@ function opened(config: Partial<LogConfig>) {
   const run = new LogRun({ segmentBytes: 2000, indexIntervalBytes: 200, segmentMs: 20_000, ...config })
   const { log } = run
   const sync = () => run.take({ do: 'sync', behind: 0 })
-  /** As the broker's housekeeping does it. */
+  /** Applies retention as the broker's housekeeping does. */
   const retain = (): void => {
     sync()
     log.applyRetention(run.nowMs)
@@ -35,7 +35,7 @@ function opened(config: Partial<LogConfig>) {
 
 const gaps = fc.array(fc.nat(3000), { minLength: 1, maxLength: 60 })
 
-test('when nothing is written any more, the unread record goes in the moment that was foretold', () => {
+test('without writes, the unread record is deleted at the predicted time', () => {
   fc.assert(
     fc.property(
       gaps,
@@ -54,7 +54,7 @@ test('when nothing is written any more, the unread record goes in the moment tha
         const seconds = headroom(committed, 0)
         const isUnread = committed < log.logEndOffset
         if (!isUnread || (retentionMs < 0 && retentionBytes < 0)) expect(seconds).toBe(Infinity)
-        // Retention goes by "older than": one millisecond more.
+        // Retention compares with "older than", hence one more millisecond.
         if (seconds > 0 && seconds < Infinity) {
           pass(Math.round(seconds * 1000))
           retain()
@@ -75,7 +75,7 @@ test('when nothing is written any more, the unread record goes in the moment tha
   )
 })
 
-test('under a steady load it goes within a segment of what was foretold', () => {
+test('under a steady load, the record is deleted within one segment of the prediction', () => {
   const retentions = fc.constantFrom<[number, number][]>([60_000, -1], [-1, 6000], [60_000, 6000], [200_000, 9000])
   fc.assert(
     fc.property(fc.integer({ min: 100, max: 2000 }), fc.nat(100), retentions, (everyMs, at, [retentionMs, bytes]) => {
@@ -124,7 +124,7 @@ const QUESTION: HeadroomQuestion = {
   nowMs: 4000
 }
 
-test('records that are gone were lost; who has read everything loses nothing', () => {
+test('the headroom is 0 after a loss, and infinite if everything has been read', () => {
   expect(retentionHeadroomSeconds({ ...QUESTION, logStartOffset: 4 })).toBe(0)
   expect(retentionHeadroomSeconds({ ...QUESTION, committedOffset: 30, unreadOffset: null })).toBe(Infinity)
   expect(retentionHeadroomSeconds(QUESTION)).toBe(7)
@@ -137,7 +137,7 @@ test('a segment waits for every older one, unless that lies below the log start'
   expect(retentionHeadroomSeconds({ ...question, logStartOffset: 10 })).toBe(7)
 })
 
-test('the first of time and size counts, and size needs writes', () => {
+test('the earlier of time and size retention applies, and size retention needs writes', () => {
   const config = { ...QUESTION.config, retentionBytes: 2500 }
   expect(retentionHeadroomSeconds({ ...QUESTION, config })).toBe(7)
   expect(retentionHeadroomSeconds({ ...QUESTION, config, bytesPerSecond: 100 })).toBe(5)

@@ -22,7 +22,7 @@ function manySteps(of: fc.Arbitrary<LogStep>) {
   return fc.array(fc.tuple(of, commits, isSampled), { minLength: 1, maxLength: 50, size: 'max' })
 }
 
-/** After each step, `check` is asked about each group. */
+/** Calls `check` for each group after each step. */
 function play(
   { config, entriesMax }: { config: ConstructorParameters<typeof LogRun>[0]; entriesMax: number },
   all: readonly (readonly [LogStep, { group: string; to: number } | null, boolean])[],
@@ -72,7 +72,7 @@ test('lag is exact: records by counting offsets, seconds as the age of the oldes
   )
 })
 
-test('the age goes by the timestamp, and is never less than that of the append, as far as the broker knows it', () => {
+test('the age follows the timestamp, but is never less than the known time since the append', () => {
   fc.assert(
     fc.property(LOG_CONFIGS, manySteps(LOG_STEPS), (config, all) => {
       const known = new Map<string, { offset: number; beforeMs: number }>()
@@ -122,7 +122,7 @@ test('a paused consumer is as many seconds behind as its oldest unread record is
   }
 })
 
-test('what is known is looked up only once, whatever is written meanwhile', () => {
+test('a cached record is not looked up again after further appends', () => {
   const { run, append, sync, partition } = honestRun()
   const ages = new UnreadAges({ entriesMax: 1 })
   for (let i = 0; i < 100; i++) append()
@@ -146,7 +146,7 @@ test('what is known is looked up only once, whatever is written meanwhile', () =
   expect(reads(() => ask(run.highWatermark))).toBe(0)
 })
 
-test('a group that nobody asks about is forgotten after a round', () => {
+test('a group that is not queried is evicted after a round', () => {
   const { run, append, sync, partition } = honestRun()
   const ages = new UnreadAges({ entriesMax: 2 })
   append()
@@ -183,7 +183,7 @@ test('a record from the future is as old as its append, from the moment in which
   expect(ask()).toBe(1)
 })
 
-test('a search that is not at its end yet knows no age, nor does one that could not read', () => {
+test('the age is unknown during an unfinished search and after a failed read', () => {
   const ages = new UnreadAges({ entriesMax: 2 })
   const ask = (found: FoundUnread | null) => {
     const partition = { highWatermark: 10, findUnread: () => found }
@@ -194,7 +194,7 @@ test('a search that is not at its end yet knows no age, nor does one that could 
   expect(ask(null)).toBeNull()
 })
 
-test('without reading, what was found is told while it is unread, and then the most that it can be', () => {
+test('the estimate uses the cached record while it is unread, and then an upper bound', () => {
   const { run, append, sync, partition } = honestRun()
   const startMs = run.nowMs
   for (let i = 0; i < 4; i++) {
@@ -219,7 +219,7 @@ test('without reading, what was found is told while it is unread, and then the m
   history.add(startMs + 500, { logEndOffset: 1, highWatermark: 1 })
   expect(ages.estimateOf(question(2))).toBe(4.5)
   expect(ages.estimateOf({ ...question(2), nowMs: startMs })).toBe(0)
-  // What is asked for only like this is not forgotten.
+  // An estimate also keeps the entry in the cache.
   ages.endRound()
   ages.estimateOf(question(1))
   ages.endRound()
@@ -227,7 +227,7 @@ test('without reading, what was found is told while it is unread, and then the m
   expect(findUnread).not.toHaveBeenCalled()
 })
 
-test('a disk that cannot be read costs the age, and not more', () => {
+test('an unreadable disk only makes the age unknown', () => {
   const { run, append, sync, partition } = honestRun()
   append()
   sync()
@@ -239,7 +239,7 @@ test('a disk that cannot be read costs the age, and not more', () => {
   expect(ages.secondsOf({ ...question, nowMs: run.nowMs })).toBe(60)
 })
 
-test('a timestamp is believed unless the append must be older, and nothing is younger than now', () => {
+test('a timestamp is used unless it is later than the append, and an age is never negative', () => {
   const bounds = { nowMs: 1000, beforeMs: 700 }
   const ages = [0, 400, 500, 700, 900, 5000, -1].map(timestamp => ageMsOf(timestamp, bounds))
   expect(ages).toEqual([1000, 600, 500, 300, 300, 300, 300])

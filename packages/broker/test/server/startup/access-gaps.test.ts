@@ -9,7 +9,7 @@ const scramUsers = new ScramTable()
 const gapsWith = async (flags: Record<string, string>) => accessGaps(await loadConfig({ flags }), { acls, scramUsers })
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 
-test('a broker is open by mistake when the cluster has rules or users that it does not ask for', async () => {
+test('a broker warns if the cluster has ACLs or users that it does not enforce', async () => {
   expect(await gapsWith({})).toEqual([])
   acls.add({
     resourceType: 'TOPIC',

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 
 const MODULE = new URL('../../../src/server/startup/gc-flags.ts', import.meta.url)
 
-/** MiB for young objects in a process that has made many which live for a moment. */
+/** The size in MiB of the young generation after many short-lived allocations. */
 function youngMib(nodeOptions: string): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
@@ -20,7 +20,7 @@ function youngMib(nodeOptions: string): number {
   return Number(execFileSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' }))
 }
 
-test('under load a broker keeps little memory for young objects, unless somebody wants it to have more', () => {
+test('the young generation stays small under load, unless a Node option sets its size', () => {
   expect(youngMib('')).toBeLessThanOrEqual(32)
   expect(youngMib('--max-semi-space-size=64')).toBeGreaterThan(32)
 })

@@ -52,7 +52,7 @@ test('errors of the real system name port and address', async () => {
   expect(startFailure(error, config)).toContain(`port ${port} is in use on 127.0.0.1`)
 })
 
-test('errors of a disk say it themselves', () => {
+test('a disk error keeps its own message', () => {
   const error = new DiskError({ code: 'ENOSPC', operation: 'write', path: '/data/x' })
   expect(startFailure(error, config)).toBe(`the broker cannot start: ${error.message}`)
 })
