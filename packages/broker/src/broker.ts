@@ -13,11 +13,11 @@ import { MetadataPublisher } from './metadata/publisher.ts'
 import { warnOfNoMetrics } from './observability/instruments.ts'
 import { metadataChangeLog } from './observability/logs/cluster-events.ts'
 import { LifecycleLines } from './observability/logs/lifecycle.ts'
-import { checkLatePorts, listenOrReclaim } from './server/startup/check-ports.ts'
+import { checkClientPorts, listenOrReclaim } from './server/startup/check-ports.ts'
 import { isCleanRestart, provenEpoch } from './server/startup/clean-restart.ts'
 import { registrationOf } from './server/startup/identity.ts'
 import { ListenerSecurity } from './server/startup/listener-security.ts'
-import { claimLogDirs, markAsLeft } from './server/startup/open-directories.ts'
+import { claimLogDirs, markAsDecommissioned } from './server/startup/open-directories.ts'
 import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts'
 import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
 import { type BrokerContext, type BrokerOptions, createContext } from './server/wiring/context.ts'
@@ -112,7 +112,7 @@ export class Broker {
     try {
       context.auditTrail.start()
       const admin = await this.#startAdmin()
-      await checkLatePorts(context.config, context.clock)
+      await checkClientPorts(context.config, context.clock)
       const running = await this.#startStorage(cancelled)
       throwIfAborted(cancelled)
       const kafka = await this.#startListeners(running)
@@ -282,7 +282,7 @@ export class Broker {
 
   #onRemoved(): void {
     const { disk, log, onLeft } = this.#context
-    markAsLeft(disk, this.#directories)
+    markAsDecommissioned(disk, this.#directories)
     log.warn('this broker was removed from its cluster and is shutting down', { event: 'cluster_left' })
     onLeft?.()
   }

@@ -18,11 +18,11 @@ import { diskFailure } from './replica/log-dirs/disk-failure.ts'
 import { logDirPaths } from './replica/log-dirs/paths.ts'
 import { CheckThreads } from './replica/log-dirs/recovery/worker-threads.ts'
 import { type LocalAdmin, localAdmin } from './server/local-admin.ts'
-import { collectDownloadGarbage, collectYoungGarbage } from './server/startup/gc-flags.ts'
+import { tuneGc, tuneGcForDownloads } from './server/startup/gc-flags.ts'
 import { identified } from './server/startup/identity.ts'
 import { revisionIn } from './server/startup/revision.ts'
 import { StartCancelled, startFailure } from './server/startup/start-failure.ts'
-import { endProcess, stopSignals } from './server/stop-signals.ts'
+import { halt, stopSignals } from './server/stop-signals.ts'
 
 /** The exit codes of the broker process, which service managers rely on. */
 export const ExitCode = {
@@ -36,7 +36,7 @@ export const ExitCode = {
 const STDOUT = 1
 const STDERR = 2
 /** How long the process waits at exit for stdout and stderr to drain. */
-const OUTPUT_PATIENCE_MS = 1_000
+const OUTPUT_DRAIN_MS = 1_000
 
 export interface RunOptions {
   readonly configFile?: string
@@ -55,7 +55,7 @@ export interface RunOptions {
  * bug exits the process immediately. Write errors on stdout and stderr are ignored.
  */
 export async function runBroker(options: RunOptions): Promise<number> {
-  collectYoungGarbage(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
+  tuneGc(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
   const output = lineOutput(STDOUT)
   const errors = lineOutput(STDERR, lines =>
     log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })
@@ -63,17 +63,17 @@ export async function runBroker(options: RunOptions): Promise<number> {
   let log: Log | null = null
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
-    const given = withPlaces(await startConfig({ ...options, environment: process.env, readFile }))
-    const stopRequested = stopSignals(process, nodeClock, () => endProcess(ExitCode.failed))
+    const given = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
+    const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
     const config = await identified(given, {
       disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
       log: () => createPinoLog({ ...logOptions(given, errors), clusterId: () => null }).log,
       cancelled: stopRequested
-    }).catch((error: unknown) => notStarted(error, given, errors))
+    }).catch((error: unknown) => reportStartFailure(error, given, errors))
     if (typeof config === 'number') return config
-    if (config.values['remote.storage.url'] !== '') collectDownloadGarbage()
+    if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
     const created = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
     log = created.log
     return await serve(created, { ...options, stopRequested, output, errors })
@@ -82,7 +82,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
     errors.write(`${error.message}\n`)
     return ExitCode.config
   } finally {
-    await Promise.all([output.flushed(OUTPUT_PATIENCE_MS), errors.flushed(OUTPUT_PATIENCE_MS)])
+    await Promise.all([output.flushed(OUTPUT_DRAIN_MS), errors.flushed(OUTPUT_DRAIN_MS)])
   }
 }
 
@@ -93,7 +93,7 @@ interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk'> {
 }
 
 async function serve(
-  { broker, log, config, left }: Created,
+  { broker, log, config, removed }: CreatedBroker,
   { stopRequested, output, errors, onStarted, disk }: ServeOptions
 ): Promise<number> {
   try {
@@ -106,31 +106,31 @@ async function serve(
       })
     }
     output.write(`${readyLine(addresses)}\n`)
-    if (disk === undefined) warnOfNames(addresses, log)
+    if (disk === undefined) warnOfNoDirectoryFsync(addresses, log)
   } catch (error) {
-    return notStarted(error, config, errors)
+    return reportStartFailure(error, config, errors)
   }
-  const ended = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), left])
+  const ended = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), removed])
   await broker.stop()
   return ended instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
 /** Prints why startup failed, and returns the exit code. */
-function notStarted(error: unknown, config: Config, errors: LineOutput): number {
+function reportStartFailure(error: unknown, config: Config, errors: LineOutput): number {
   if (error instanceof StartCancelled) return ExitCode.ok
   errors.write(`${startFailure(error, config)}\n`)
   return error instanceof ConfigErrors ? ExitCode.config : ExitCode.failed
 }
 
-interface Created {
+interface CreatedBroker {
   readonly config: Config
   readonly broker: Broker
   readonly log: Log
   /** Resolves when the broker is removed from its cluster; with an error if it has formed a second cluster. */
-  readonly left: Promise<Error | undefined>
+  readonly removed: Promise<Error | undefined>
 }
 
-function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): Created {
+function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): CreatedBroker {
   const { values } = config
   const metrics = createBrokerMetrics(nodeClock, values['metrics.enabled'])
   const lines = bindLogLines(metrics)
@@ -140,7 +140,7 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     clusterId: () => broker.clusterId,
     onLine: level => lines.written(level)
   })
-  const die = (code: number) => (error: unknown) => {
+  const exitWith = (code: number) => (error: unknown) => {
     const failure = diskFailure(error, values['log.dirs'])
     log.fatal(failure?.message ?? 'the broker is exiting because of a fatal error', {
       event: 'fatal',
@@ -152,12 +152,12 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
       broker.disconnect()
     } finally {
       // Not process.abort: the error is already logged, and a core dump would add nothing.
-      endProcess(code)
+      halt(code)
     }
   }
-  process.on('uncaughtException', die(ExitCode.failed))
-  process.on('unhandledRejection', die(ExitCode.failed))
-  const { promise: left, resolve: onLeft } = Promise.withResolvers<Error | undefined>()
+  process.on('uncaughtException', exitWith(ExitCode.failed))
+  process.on('unhandledRejection', exitWith(ExitCode.failed))
+  const { promise: removed, resolve: onLeft } = Promise.withResolvers<Error | undefined>()
   const broker: Broker = create({
     config,
     disk: nodeDisk,
@@ -168,13 +168,13 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     version: options.version,
     revision: revisionIn(nodeDisk, path.join(import.meta.dirname, '../../..')),
     metrics,
-    onFatal: die(ExitCode.disk),
+    onFatal: exitWith(ExitCode.disk),
     onLeft,
     logChecker: new CheckThreads(),
     hasSchemaThread: true
   })
   for (const note of config.notes) log.info(note, { event: 'settings_note' })
-  return { broker, log, config, left }
+  return { broker, log, config, removed }
 }
 
 function logOptions({ values }: Config, errors: LineOutput): Omit<PinoLogOptions, 'clusterId' | 'onLine'> {
@@ -197,12 +197,12 @@ function logFormat(setting: 'auto' | 'json' | 'text'): LogFormat {
   return isTerminal && !process.env['NO_COLOR'] ? 'coloured text' : 'text'
 }
 
-function withPlaces(config: Config): Config {
+function withResolvedLogDirs(config: Config): Config {
   const paths = logDirPaths(config.values['log.dirs'], { home: os.homedir(), placeOf })
   return { ...config, values: { ...config.values, 'log.dirs': paths } }
 }
 
-function warnOfNames({ logDirs }: Addresses, log: Log): void {
+function warnOfNoDirectoryFsync({ logDirs }: Addresses, log: Log): void {
   for (const { path: directory } of logDirs.filter(({ path: each }) => !keepsNames(each))) {
     const message =
       'the file system of a log directory cannot fsync directories: a power loss may lose new files and their records'

@@ -2,7 +2,7 @@
 import { type Clock, unreachable } from '@streambus/base'
 import { buckets } from './buckets.ts'
 import { type Cells, catalogue, type MetricKey } from './catalogue.ts'
-import { type Cell, Counter, Gauge, Histogram, Summary, stilled } from './cells.ts'
+import { type Cell, Counter, disableCell, Gauge, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 import { type MetricSnapshot, Snapshots } from './exposition/snapshot.ts'
@@ -13,7 +13,7 @@ import { Family } from './family.ts'
 const LINES_PER_TURN = 2_500
 
 /** The values of one scrape, with their text in each format that has been requested. */
-interface Prepared {
+interface Scrape {
   readonly takenMs: number
   readonly metrics: readonly MetricSnapshot[]
   readonly texts: Map<Format, Promise<readonly string[]>>
@@ -31,11 +31,11 @@ export class BrokerMetrics {
   readonly #preparations: (() => Promise<void>)[] = []
   readonly #collectors: (() => void)[] = []
   #isCompatible: () => boolean = () => true
-  #preparing: Promise<Prepared> | null = null
+  #preparing: Promise<Scrape> | null = null
   #refreshing: Promise<void> | null = null
   #cacheMs: () => number = () => 0
   /** The last scrape, which is reused for the time given to `cacheFor`. */
-  #cached: Prepared | null = null
+  #cached: Scrape | null = null
 
   /** With a clock, long scrapes are rendered over several event loop turns. */
   constructor(clock: Clock | null = null, isEnabled = true) {
@@ -105,7 +105,7 @@ export class BrokerMetrics {
     return null
   }
 
-  #textOf({ metrics, texts }: Prepared, format: Format): Promise<readonly string[]> {
+  #textOf({ metrics, texts }: Scrape, format: Format): Promise<readonly string[]> {
     let writing = texts.get(format)
     if (writing === undefined) texts.set(format, (writing = this.#write(metrics, format)))
     return writing
@@ -162,10 +162,10 @@ export class BrokerMetrics {
     const startedMs = this.#clock?.monotonicMs() ?? 0
     await Promise.all(this.#preparations.map(prepare => prepare()))
     // Yield first, because the last preparation has already used this event loop turn.
-    if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await turnOf(this.#clock)
+    if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await nextTurn(this.#clock)
   }
 
-  async #prepare(): Promise<Prepared> {
+  async #prepare(): Promise<Scrape> {
     await this.refresh()
     const takenMs = this.#clock?.monotonicMs() ?? 0
     return { takenMs, metrics: this.#snapshots.take(this.#isCompatible()), texts: new Map() }
@@ -175,7 +175,7 @@ export class BrokerMetrics {
     const clock = this.#clock
     const pieces: string[] = []
     for (const piece of writeSnapshot(metrics, format, LINES_PER_TURN)) {
-      if (clock !== null && pieces.length > 0) await turnOf(clock)
+      if (clock !== null && pieces.length > 0) await nextTurn(clock)
       pieces.push(piece)
     }
     return pieces
@@ -197,7 +197,7 @@ export class BrokerMetrics {
   }
 }
 
-function turnOf(clock: Clock): Promise<void> {
+function nextTurn(clock: Clock): Promise<void> {
   return new Promise(resolve => void clock.after(0, resolve))
 }
 
@@ -213,7 +213,7 @@ function seriesOf({ type, buckets: set, whenEmpty }: Definition, holder: Cell | 
 }
 
 function createCells(isEnabled: boolean): Cells {
-  const create = isEnabled ? createCell : (definition: Definition): Cell => stilled(createCell(definition))
+  const create = isEnabled ? createCell : (definition: Definition): Cell => disableCell(createCell(definition))
   const holders = Object.entries(catalogue).map(([key, definition]) => [key, createHolder(definition, create)])
   // The catalogue's types decide the type of each holder; `createHolder` follows the same rule at run time.
   return Object.fromEntries(holders) as Cells
@@ -265,9 +265,9 @@ export class SeriesBudget {
 
   /** The number of series that `user` may have; negative if the others already exceed the limit. */
   roomFor(user: SeriesUser): number {
-    let room = this.#seriesMax() - this.#metrics.seriesCount()
-    for (const each of USERS.slice(USERS.indexOf(user))) room += this.#served.get(each) ?? 0
-    return room
+    let available = this.#seriesMax() - this.#metrics.seriesCount()
+    for (const each of USERS.slice(USERS.indexOf(user))) available += this.#served.get(each) ?? 0
+    return available
   }
 
   /** Records how many series `user` has now. */

@@ -115,13 +115,13 @@ export class Summary {
 
 export type Cell = Counter | Gauge | Histogram | Summary
 
-const STAYS: PropertyDescriptor = { get: () => 0, set() {} }
-const NUMBERS = ['value', 'sum', 'count']
-const VERBS = ['add', 'set', 'observe', 'setExemplar']
+const ALWAYS_ZERO: PropertyDescriptor = { get: () => 0, set() {} }
+const VALUE_FIELDS = ['value', 'sum', 'count']
+const UPDATE_METHODS = ['add', 'set', 'observe', 'setExemplar']
 
 /** Makes a cell ignore all updates and stay at zero, for disabled metrics. */
-export function stilled<C extends Cell>(cell: C): C {
-  for (const name of NUMBERS) if (Object.hasOwn(cell, name)) Object.defineProperty(cell, name, STAYS)
-  for (const name of VERBS) if (name in cell) Object.defineProperty(cell, name, { value: () => {} })
+export function disableCell<C extends Cell>(cell: C): C {
+  for (const name of VALUE_FIELDS) if (Object.hasOwn(cell, name)) Object.defineProperty(cell, name, ALWAYS_ZERO)
+  for (const name of UPDATE_METHODS) if (name in cell) Object.defineProperty(cell, name, { value: () => {} })
   return cell
 }

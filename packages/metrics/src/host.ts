@@ -13,8 +13,8 @@ export interface HostSources {
 /** Reads the process's resource usage and limits from the operating system before each scrape. */
 export function observeHost(metrics: BrokerMetrics, host: HostSources): void {
   metrics.beforeRender(() => {
-    showProcess(metrics.cells, host.read)
-    showPressure(metrics.cells, host.read)
+    collectProcess(metrics.cells, host.read)
+    collectPressure(metrics.cells, host.read)
     const { memoryBytesMax, cores, throttledSeconds } = readControlGroup(host.read)
     metrics.cells.memoryLimit.set(Math.min(memoryBytesMax ?? Number.POSITIVE_INFINITY, host.memoryBytes))
     metrics.cells.cpuLimit.set(Math.min(cores ?? Number.POSITIVE_INFINITY, host.processors))
@@ -22,7 +22,7 @@ export function observeHost(metrics: BrokerMetrics, host: HostSources): void {
   })
 }
 
-function showProcess(cells: Cells, read: ReadFile): void {
+function collectProcess(cells: Cells, read: ReadFile): void {
   const limits = read('/proc/self/limits') ?? ''
   const isUnlimited = /^Max address space\s+unlimited/m.test(limits)
   const limit = numberIn(limits, /^Max address space\s+(\d+)/m)
@@ -32,7 +32,7 @@ function showProcess(cells: Cells, read: ReadFile): void {
   cells.processIo.child('write').value = numberIn(io, /^write_bytes: (\d+)$/m)
 }
 
-function showPressure({ pressureStalled }: Cells, read: ReadFile): void {
+function collectPressure({ pressureStalled }: Cells, read: ReadFile): void {
   for (const resource of RESOURCES) {
     const microseconds = numberIn(read(`/proc/pressure/${resource}`) ?? '', /^some .*total=(\d+)$/m)
     pressureStalled.child(resource).value = microseconds / 1e6
@@ -90,12 +90,16 @@ function findHierarchy(text: string): Hierarchy {
   const isV2 = !rows.some(([, controllers = '']) => controllers.split(',').includes('memory'))
   if (isV2) {
     const own = rows.find(([number]) => number === '0')?.[2] ?? '/'
-    return { memory: outwards(ROOT, own), cpu: outwards(ROOT, own), isV2 }
+    return { memory: withAncestors(ROOT, own), cpu: withAncestors(ROOT, own), isV2 }
   }
-  return { memory: outwards(`${ROOT}/memory`, pathOf('memory')), cpu: outwards(`${ROOT}/cpu`, pathOf('cpu')), isV2 }
+  return {
+    memory: withAncestors(`${ROOT}/memory`, pathOf('memory')),
+    cpu: withAncestors(`${ROOT}/cpu`, pathOf('cpu')),
+    isV2
+  }
 }
 
-function outwards(root: string, path: string): string[] {
+function withAncestors(root: string, path: string): string[] {
   const names = path.split('/').filter(name => name !== '' && name !== '..')
   return Array.from({ length: names.length + 1 }, (_, at) => [root, ...names.slice(0, names.length - at)].join('/'))
 }

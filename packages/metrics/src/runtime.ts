@@ -41,14 +41,14 @@ export class RuntimeMonitor {
   readonly #isEnabled: boolean
   readonly #options: RuntimeOptions
   readonly #observer: PerformanceObserver
-  readonly #compatibility: Compatibility
+  readonly #compatibility: CompatibilityMetrics
   #timer: Timer | null = null
 
   constructor(metrics: BrokerMetrics, options: RuntimeOptions) {
     this.#cells = metrics.cells
     this.#isEnabled = metrics.isEnabled
     this.#options = options
-    this.#compatibility = new Compatibility(metrics.cells)
+    this.#compatibility = new CompatibilityMetrics(metrics.cells)
     this.#observer = new PerformanceObserver(list => this.#onPauses(list.getEntries()))
     for (const kind of GC_KINDS.values()) this.#cells.gcDuration.child(kind)
     const collectors = new ProcessCollectors(metrics.cells)
@@ -60,7 +60,7 @@ export class RuntimeMonitor {
   start(): void {
     if (!this.#isEnabled) return
     this.#observer.observe({ entryTypes: ['gc'] })
-    this.#plan()
+    this.#scheduleTick()
   }
 
   /** Leaves no timer and no observer behind. */
@@ -70,14 +70,14 @@ export class RuntimeMonitor {
     this.#timer = null
   }
 
-  #plan(): void {
+  #scheduleTick(): void {
     const { clock } = this.#options
     const expectedMs = clock.monotonicMs() + TICK_MS
     this.#timer = clock.after(TICK_MS, () => {
       const delay = Math.max(0, clock.monotonicMs() - expectedMs) / 1000
       this.#cells.eventLoopDelay.observe(delay)
       this.#compatibility.delayed(delay)
-      this.#plan()
+      this.#scheduleTick()
     })
   }
 
@@ -96,7 +96,7 @@ export class RuntimeMonitor {
     if (maxDescriptors !== undefined) cells.processMaxDescriptors.set(maxDescriptors ?? Number.NaN)
     cells.arrayBuffers.set(process.memoryUsage().arrayBuffers)
     cells.heapLimit.set(getHeapStatistics().heap_size_limit)
-    this.#compatibility.show()
+    this.#compatibility.collect()
     const { active, idle } = performance.eventLoopUtilization()
     cells.eventLoopTime.child('active').value = active / 1000
     cells.eventLoopTime.child('idle').value = idle / 1000
@@ -107,7 +107,7 @@ export class RuntimeMonitor {
 const WINDOW = 250
 
 /** Copies runtime metrics to the names that dashboards for other software expect. */
-export class Compatibility {
+export class CompatibilityMetrics {
   readonly #cells: Cells
   readonly #delays: number[] = []
   #count = 0
@@ -125,7 +125,7 @@ export class Compatibility {
     this.#cells.goGcDuration.observe(seconds)
   }
 
-  show(): void {
+  collect(): void {
     const cells = this.#cells
     cells.memoryRss.set(cells.processResidentMemory.value)
     cells.memoryHeapTotal.set(cells.heapTotal.value)

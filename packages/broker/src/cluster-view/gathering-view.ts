@@ -122,10 +122,10 @@ export class GatheringView implements ClusterView {
       this.#fromBrokers(id => this.#brokers.call(id, 'listHangingTransactions'))
     ])
     // A fenced broker leads nothing, so it hides no hanging transaction that a consumer could meet.
-    const silent = hanging.missingBrokers.filter(id => this.#liveBrokers().includes(id))
+    const unresponsive = hanging.missingBrokers.filter(id => this.#liveBrokers().includes(id))
     return {
       value: { all: all.value, hanging: hanging.value.flat() },
-      missingBrokers: union(all.missingBrokers, silent)
+      missingBrokers: union(all.missingBrokers, unresponsive)
     }
   }
 

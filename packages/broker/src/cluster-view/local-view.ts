@@ -108,7 +108,7 @@ const NO_REPLICAS: ReplicaCounts = {
   behind: 0,
   laggingBrokers: new Set()
 }
-const NOTHING_YET: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
+const NO_CLUSTER: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
 
 /** The length of a time slice. */
 const MEASURE_MS = 5
@@ -126,7 +126,7 @@ export class LocalView implements BrokerView {
   #status: BrokerStatus = 'starting'
   #parts: LocalParts | null = null
   #recovery: () => readonly RecoveryView[] = () => []
-  readonly #spaces = new Map<string, SpaceAnswer>()
+  readonly #spaces = new Map<string, SpaceResult>()
 
   constructor(options: LocalViewOptions) {
     this.#options = options
@@ -289,7 +289,7 @@ export class LocalView implements BrokerView {
   }
 
   cluster(): ClusterSummary {
-    if (this.#parts === null) return NOTHING_YET
+    if (this.#parts === null) return NO_CLUSTER
     const { image } = this.#parts.controller
     const { term, leader, commitIndex } = this.#parts.quorum.status
     const brokers = [...image.brokers.values()].map(({ nodeId, host, port, rack, isFenced }) => {
@@ -363,12 +363,12 @@ export class LocalView implements BrokerView {
   }
 
   /** statfs can block while the device hangs, so a stalled directory reports its last result. */
-  #spaceOf(path: string, isStalled: boolean): SpaceAnswer {
+  #spaceOf(path: string, isStalled: boolean): SpaceResult {
     const known = this.#spaces.get(path)
     if (isStalled && known !== undefined) return known
-    const answer = spaceOf(this.#options.disk, path)
-    this.#spaces.set(path, answer)
-    return answer
+    const result = spaceOf(this.#options.disk, path)
+    this.#spaces.set(path, result)
+    return result
   }
 
   #partition(topic: string, { index, leader, leaderEpoch, replicas, isr }: PartitionImage): PartitionView {
@@ -410,12 +410,12 @@ function stateOf({ role, leader, voters }: QuorumStatus, brokerId: number): Quor
   return voters.some(({ nodeId }) => nodeId === brokerId) ? 'follower' : 'observer'
 }
 
-interface SpaceAnswer {
+interface SpaceResult {
   readonly space: DiskSpace | null
   readonly error: string | null
 }
 
-function spaceOf(disk: Disk, path: string): SpaceAnswer {
+function spaceOf(disk: Disk, path: string): SpaceResult {
   try {
     return { space: disk.space(path), error: null }
   } catch (error) {

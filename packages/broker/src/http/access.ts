@@ -8,10 +8,10 @@ export interface TokenCheck {
   accepts(authorization: string | undefined): boolean
 }
 
-const ASK_FOR_TOKEN = { 'WWW-Authenticate': 'Bearer realm="streambus"' }
+const BEARER_CHALLENGE = { 'WWW-Authenticate': 'Bearer realm="streambus"' }
 
 /** Returns the error response if the request lacks a token that the route requires, otherwise null. */
-export function refusal(route: Route, tokens: TokenCheck, authorization: string | undefined): AdminResponse | null {
+export function tokenError(route: Route, tokens: TokenCheck, authorization: string | undefined): AdminResponse | null {
   const access = route.access ?? 'open'
   if (access === 'open' || (access === 'token-if-set' && !tokens.isConfigured)) return null
   if (!tokens.isConfigured) {
@@ -23,7 +23,7 @@ export function refusal(route: Route, tokens: TokenCheck, authorization: string 
   }
   if (tokens.accepts(authorization)) return null
   const message = 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file'
-  return { ...failure(401, 'unauthorized', message), headers: ASK_FOR_TOKEN }
+  return { ...failure(401, 'unauthorized', message), headers: BEARER_CHALLENGE }
 }
 
 /** Whether a caller may read records and make changes and, if not, why. */
@@ -41,7 +41,7 @@ export function trustOf({ headers, socket, httpVersion }: IncomingMessage, token
   if (tokens.isConfigured) return tokens.accepts(headers.authorization) ? 'trusted' : 'token-needed'
   const isForwarded =
     httpVersion === '1.0' || ['forwarded', 'x-forwarded-for', 'via'].some(name => headers[name] !== undefined)
-  const isForeign = ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']))
+  const isCrossSite = ['cross-site', 'same-site'].includes(String(headers['sec-fetch-site']))
   const isLocal = LOCAL_ADDRESS.test(socket.remoteAddress ?? '') && LOCAL_HOST.test(headers.host ?? '')
-  return isLocal && !isForwarded && !isForeign ? 'trusted' : 'only-local'
+  return isLocal && !isForwarded && !isCrossSite ? 'trusted' : 'only-local'
 }

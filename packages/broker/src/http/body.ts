@@ -7,7 +7,7 @@ import { type AdminResponse, failure } from './route.ts'
 
 const BODY_BYTES_MAX = 64 * 1024
 
-export type Body = { readonly value: unknown } | { readonly refusal: AdminResponse }
+export type Body = { readonly value: unknown } | { readonly error: AdminResponse }
 
 /**
  * Reads a JSON request body. Requiring the content type prevents CSRF: a cross-site page cannot send `application/json`
@@ -15,16 +15,16 @@ export type Body = { readonly value: unknown } | { readonly refusal: AdminRespon
  */
 export async function readJson(request: IncomingMessage): Promise<Body> {
   if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
-    return { refusal: failure(415, 'unsupported_media_type', 'send Content-Type: application/json') }
+    return { error: failure(415, 'unsupported_media_type', 'send Content-Type: application/json') }
   }
   const bytes = await readLimited(request, BODY_BYTES_MAX)
   if (bytes === null) {
-    return { refusal: failure(413, 'body_too_large', `the request body exceeds the limit of ${BODY_BYTES_MAX} bytes`) }
+    return { error: failure(413, 'body_too_large', `the request body exceeds the limit of ${BODY_BYTES_MAX} bytes`) }
   }
   try {
     return { value: JSON.parse(bytes.toString('utf8')) as unknown }
   } catch {
-    return { refusal: failure(400, 'invalid_json', 'the body is not valid JSON') }
+    return { error: failure(400, 'invalid_json', 'the body is not valid JSON') }
   }
 }
 
@@ -61,9 +61,9 @@ export interface Delivery {
 }
 
 /** Sends a response. Resolves with the body size when the socket has accepted it or the client has disconnected. */
-export async function send(delivery: Delivery, answer: AdminResponse): Promise<number> {
+export async function send(delivery: Delivery, result: AdminResponse): Promise<number> {
   const { request, response, correlationId, isLast } = delivery
-  const { stream, text, pieces, status, contentType, headers = {} } = answer
+  const { stream, text, pieces, status, contentType, headers = {} } = result
   response.statusCode = status
   response.setHeader('Content-Type', contentType)
   response.setHeader('Cache-Control', 'no-store')
@@ -118,7 +118,7 @@ async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8A
 const CODINGS_MAX = 32
 
 /** Whether an `Accept-Encoding` header allows gzip, by name or with `*`. */
-export function takesGzip(acceptEncoding: string | undefined): boolean {
+export function acceptsGzip(acceptEncoding: string | undefined): boolean {
   let any = 0
   for (const coding of (acceptEncoding ?? '').split(',', CODINGS_MAX)) {
     const [name = '', ...parameters] = coding.split(';').map(part => part.trim().toLowerCase())
@@ -130,12 +130,12 @@ export function takesGzip(acceptEncoding: string | undefined): boolean {
 }
 
 /** Compresses a text in the thread pool, once for all clients. At the fastest level, 4 MB become 0.4 MB in 30 ms. */
-export class Compressed {
-  readonly #known = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
+export class GzipCache {
+  readonly #cache = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
 
   of(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
-    let compressed = this.#known.get(pieces)
-    if (compressed === undefined) this.#known.set(pieces, (compressed = compress(pieces)))
+    let compressed = this.#cache.get(pieces)
+    if (compressed === undefined) this.#cache.set(pieces, (compressed = compress(pieces)))
     return compressed
   }
 }
@@ -145,14 +145,14 @@ async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[
   const { constants, createGzip } = process.getBuiltinModule('node:zlib')
   const chunks: Uint8Array[] = []
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
-  await pipeline(Readable.from(runSliced(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
+  await pipeline(Readable.from(encodePerTurn(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
     for await (const chunk of source) chunks.push(chunk)
   })
   return chunks
 }
 
 /** Encodes one piece per event loop turn: 4 MB at once would block the loop for 10 ms. */
-async function* runSliced(pieces: readonly string[]): AsyncGenerator<Buffer> {
+async function* encodePerTurn(pieces: readonly string[]): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield Buffer.from(piece)
     await nextTurn()

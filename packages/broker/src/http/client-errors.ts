@@ -46,7 +46,7 @@ export class ClientErrors {
   }
 
   handle(error: ClientError, socket: Duplex): void {
-    const protocol = error.rawPacket === undefined ? 'unknown' : recognise(error.rawPacket)
+    const protocol = error.rawPacket === undefined ? 'unknown' : detectProtocol(error.rawPacket)
     if (protocol !== 'unknown') this.#report(protocol, socket)
     if (protocol === 'tls' || error.code === 'ECONNRESET' || !socket.writable) {
       socket.destroy()
@@ -87,7 +87,7 @@ const API_KEY_MAX = 100
 const API_VERSION_MAX = 30
 
 /** Guesses the protocol of bytes that are not HTTP, because clients are often pointed at the wrong port. */
-export function recognise(firstBytes: Buffer): 'kafka' | 'tls' | 'unknown' {
+export function detectProtocol(firstBytes: Buffer): 'kafka' | 'tls' | 'unknown' {
   if (firstBytes.length >= 3 && firstBytes[0] === 0x16 && firstBytes[1] === 0x03) return 'tls'
   if (firstBytes.length < FRAME_BYTES_MIN) return 'unknown'
   const frameBytes = firstBytes.readInt32BE(0)

@@ -7,7 +7,7 @@ import { rounded } from '../observability/telemetry.ts'
 /** V8's default sampling interval, which costs a few percent of a busy event loop. */
 const SAMPLE_US = 1_000
 /** The number of array elements that are serialized in one chunk. */
-const PART = 2_000
+const CHUNK_LENGTH = 2_000
 
 /** Records a CPU profile for `ms`, or until `signal` is aborted. */
 export async function profileCpu(clock: Clock, ms: number, signal: AbortSignal): Promise<Profiler.Profile> {
@@ -19,7 +19,7 @@ export async function profileCpu(clock: Clock, ms: number, signal: AbortSignal):
     await session.post('Profiler.enable')
     await session.post('Profiler.setSamplingInterval', { interval: SAMPLE_US })
     await session.post('Profiler.start')
-    await elapsed(clock, ms, signal)
+    await sleepUnlessAborted(clock, ms, signal)
     const { profile } = await session.post('Profiler.stop')
     return profile
   } finally {
@@ -33,8 +33,8 @@ export async function* cpuProfileText(profile: Profiler.Profile): AsyncGenerator
   yield `{"startTime":${startTime},"endTime":${endTime}`
   for (const [name, list] of Object.entries({ nodes, samples, timeDeltas })) {
     yield `,"${name}":[`
-    for (let at = 0; at < list.length; at += PART) {
-      const part = JSON.stringify(list.slice(at, at + PART)).slice(1, -1)
+    for (let at = 0; at < list.length; at += CHUNK_LENGTH) {
+      const part = JSON.stringify(list.slice(at, at + CHUNK_LENGTH)).slice(1, -1)
       yield at === 0 ? part : `,${part}`
     }
     yield ']'
@@ -71,15 +71,15 @@ export interface EventLoopReport {
 /** Measures the event loop delay for `ms`. It stores 100 samples a second, so `ms` should be at most a minute. */
 export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSignal): Promise<EventLoopReport> {
   const delays: number[] = []
-  const plan = (): Timer => {
+  const schedule = (): Timer => {
     const expectedMs = clock.monotonicMs() + TICK_MS
     return clock.after(TICK_MS, () => {
       delays.push(Math.max(0, clock.monotonicMs() - expectedMs))
-      timer = plan()
+      timer = schedule()
     })
   }
-  let timer = plan()
-  await elapsed(clock, ms, signal)
+  let timer = schedule()
+  await sleepUnlessAborted(clock, ms, signal)
   timer.cancel()
   return { ticks: delays.length, delayMs: summarise(delays) }
 }
@@ -94,7 +94,7 @@ function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
 }
 
 /** Resolves after `ms`, or at once when `signal` is aborted before that. */
-export function elapsed(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+export function sleepUnlessAborted(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   if (signal.aborted) return Promise.resolve()
   const timer = clock.after(ms, resolve)
@@ -107,7 +107,7 @@ export function elapsed(clock: Clock, ms: number, signal: AbortSignal): Promise<
 }
 
 /** A non-blocking lock that allows one diagnostic at a time. */
-export class Exclusive {
+export class DiagnosticsLock {
   #current: string | null = null
 
   /** The name of the running diagnostic, or null. */
@@ -116,13 +116,13 @@ export class Exclusive {
   }
 
   /** Returns an idempotent release function, or null if the lock is held. */
-  enter(name: string): (() => void) | null {
+  tryAcquire(name: string): (() => void) | null {
     if (this.#current !== null) return null
     this.#current = name
-    let isOver = false
+    let isReleased = false
     return () => {
-      if (!isOver) this.#current = null
-      isOver = true
+      if (!isReleased) this.#current = null
+      isReleased = true
     }
   }
 }

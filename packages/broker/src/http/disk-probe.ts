@@ -6,9 +6,9 @@ const FILE_BYTES = 32
 /** A result is cached for this long, so that health requests cannot keep the disk busy. */
 const REUSE_MS = 1_000
 /** The errors of a full disk. They are ignored here, because the free space check reports it. */
-const SHORTAGE = new Set(['ENOSPC', 'EDQUOT'])
+const DISK_FULL_CODES = new Set(['ENOSPC', 'EDQUOT'])
 
-interface Place {
+interface ProbeState {
   file: DiskFile | null
   /** The test write in flight. */
   running: Promise<DiskError | null> | null
@@ -24,7 +24,7 @@ interface Place {
 export class DiskProbe {
   readonly #disk: Disk
   readonly #clock: Clock
-  readonly #places = new Map<string, Place>()
+  readonly #states = new Map<string, ProbeState>()
   #isClosed = false
 
   constructor(disk: Disk, clock: Clock) {
@@ -35,41 +35,41 @@ export class DiskProbe {
   /** Resolves with null when the write is durable, or with the error. Never resolves if the device hangs. */
   probe(directory: string): Promise<DiskError | null> {
     if (this.#isClosed) return Promise.resolve(null)
-    const place = this.#placeOf(directory)
-    if (place.running !== null) return place.running
+    const state = this.#stateOf(directory)
+    if (state.running !== null) return state.running
     const nowMs = this.#clock.monotonicMs()
-    if (place.last !== null && nowMs - place.last.endedMs < REUSE_MS) return Promise.resolve(place.last.error)
-    place.startedMs = nowMs
-    place.running = this.#write(directory, place).then(error => this.#ended(place, error))
-    return place.running
+    if (state.last !== null && nowMs - state.last.endedMs < REUSE_MS) return Promise.resolve(state.last.error)
+    state.startedMs = nowMs
+    state.running = this.#write(directory, state).then(error => this.#ended(state, error))
+    return state.running
   }
 
   /** The age of the directory's test write in flight; 0 if there is none. */
   runningMs(directory: string, nowMs: number): number {
-    const place = this.#places.get(directory)
-    return place === undefined || place.running === null ? 0 : nowMs - place.startedMs
+    const state = this.#states.get(directory)
+    return state === undefined || state.running === null ? 0 : nowMs - state.startedMs
   }
 
   /** Stops probing. A file with an fsync in flight is closed when the fsync completes. */
   close(): void {
     this.#isClosed = true
-    for (const place of this.#places.values()) if (place.running === null) closeFile(place)
+    for (const state of this.#states.values()) if (state.running === null) closeFile(state)
   }
 
-  #placeOf(directory: string): Place {
-    const place = this.#places.get(directory) ?? { file: null, running: null, startedMs: 0, last: null }
-    this.#places.set(directory, place)
-    return place
+  #stateOf(directory: string): ProbeState {
+    const state = this.#states.get(directory) ?? { file: null, running: null, startedMs: 0, last: null }
+    this.#states.set(directory, state)
+    return state
   }
 
-  async #write(directory: string, place: Place): Promise<DiskError | null> {
+  async #write(directory: string, state: ProbeState): Promise<DiskError | null> {
     const { promise, resolve } = Promise.withResolvers<DiskError | null>()
     try {
-      place.file ??= this.#disk.open(`${directory}/${FILE}`, { create: true })
+      state.file ??= this.#disk.open(`${directory}/${FILE}`, { create: true })
       // Overwrites the same bytes each time, so the file never grows.
       const text = new Date(this.#clock.wallMs()).toISOString()
-      place.file.write([Buffer.from(`${text.padEnd(FILE_BYTES - 1)}\n`)], 0)
-      place.file.sync(resolve)
+      state.file.write([Buffer.from(`${text.padEnd(FILE_BYTES - 1)}\n`)], 0)
+      state.file.sync(resolve)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return error
@@ -77,18 +77,18 @@ export class DiskProbe {
     return promise
   }
 
-  #ended(place: Place, error: DiskError | null): DiskError | null {
-    const relevant = error !== null && SHORTAGE.has(error.code) ? null : error
-    place.running = null
-    place.last = { error: relevant, endedMs: this.#clock.monotonicMs() }
-    if (error !== null || this.#isClosed) closeFile(place)
+  #ended(state: ProbeState, error: DiskError | null): DiskError | null {
+    const relevant = error !== null && DISK_FULL_CODES.has(error.code) ? null : error
+    state.running = null
+    state.last = { error: relevant, endedMs: this.#clock.monotonicMs() }
+    if (error !== null || this.#isClosed) closeFile(state)
     return relevant
   }
 }
 
-function closeFile(place: Place): void {
-  const { file } = place
-  place.file = null
+function closeFile(state: ProbeState): void {
+  const { file } = state
+  state.file = null
   try {
     file?.close()
   } catch (error) {

@@ -12,7 +12,7 @@ const OK: CheckResult = { state: 'ok', message: '' }
 /** Below this much free space the disk counts as full, regardless of the settings. */
 const FREE_BYTES_MIN = 64 * 1024
 /** How many partitions a message names. */
-const OFFLINE_NAMED = 5
+const OFFLINE_NAMES_MAX = 5
 /** A slower test write is a warning; the disk watch decides when it is an error. */
 const SLOW_WRITE_MS = 1_000
 /** Fractions of a limit at which a check warns. */
@@ -47,7 +47,7 @@ export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
     { name: 'coordinator', partOf: 'broker', run: () => checkCoordinator(view) },
     { name: 'compaction', partOf: 'storage', run: () => checkCompaction(sources.uncleanablePartitions()) },
     { name: 'memory', partOf: 'broker', run: () => checkMemory(sources.heap()) },
-    { name: 'access', partOf: 'broker', run: () => joined(sources.accessGaps().map(warn)) }
+    { name: 'access', partOf: 'broker', run: () => combineResults(sources.accessGaps().map(warn)) }
   ]
 }
 
@@ -67,18 +67,18 @@ async function checkStorage(sources: HealthSources): Promise<CheckResult> {
     .filter(({ state }) => state !== 'ok')
     .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
   const error = problems.find(({ state }) => state === 'error')
-  if (error === undefined) return joined([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
+  if (error === undefined) return combineResults([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
   // A directory that rejects writes still serves reads, and the requests that free space.
-  return found.every(({ isGone = false }) => isGone) ? { ...error, isOutage: true } : error
+  return found.every(({ isOffline = false }) => isOffline) ? { ...error, isOutage: true } : error
 }
 
 async function checkDirectory(
   directory: LogDirectoryView,
   sources: HealthSources
-): Promise<{ readonly state: DirectoryState; readonly message: string; readonly isGone?: boolean }> {
+): Promise<{ readonly state: DirectoryState; readonly message: string; readonly isOffline?: boolean }> {
   const { path, space, error, refusal, warning, isStalled } = directory
   if (error !== null)
-    return { state: 'lost', message: error.includes(path) ? error : `${path}: ${error}`, isGone: true }
+    return { state: 'lost', message: error.includes(path) ? error : `${path}: ${error}`, isOffline: true }
   if (refusal !== null) return { state: 'error', message: refusal }
   if (space !== null && space.availableBytes < Math.min(FREE_BYTES_MIN, space.totalBytes / 100)) {
     return {
@@ -115,8 +115,8 @@ function offlinePartitions(view: BrokerView): CheckResult[] {
   const offline = view.offlinePartitions()
   if (offline.length === 0) return []
   const count = offline.length === 1 ? '1 partition is' : `${offline.length} partitions are`
-  const names = offline.slice(0, OFFLINE_NAMED).map(({ topic, index }) => `${topic}-${index}`)
-  if (offline.length > OFFLINE_NAMED) names.push('…')
+  const names = offline.slice(0, OFFLINE_NAMES_MAX).map(({ topic, index }) => `${topic}-${index}`)
+  if (offline.length > OFFLINE_NAMES_MAX) names.push('…')
   return [{ state: 'degraded', message: `${count} offline: ${names.join(', ')}. See the broker log for the cause` }]
 }
 
@@ -150,7 +150,7 @@ function checkNetwork(view: BrokerView): CheckResult {
     if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are rejected` }
     return connections >= connectionsMax * CONNECTIONS_WARN ? warn(message) : OK
   })
-  const result = joined(problems.filter(({ state }) => state !== 'ok'))
+  const result = combineResults(problems.filter(({ state }) => state !== 'ok'))
   return listeners.some(({ isListening }) => isListening) ? result : { ...result, isOutage: true }
 }
 
@@ -160,7 +160,7 @@ function checkCoordinator(view: BrokerView): CheckResult {
   const of = (count: number, what: string): string => `${count} of ${shards} __consumer_offsets partitions ${what}`
   if (failed > 0) problems.push({ state: 'degraded', message: of(failed, 'cannot be read (see the broker log)') })
   if (loading > 0) problems.push({ state: 'degraded', message: of(loading, 'are loading') })
-  return joined(problems)
+  return combineResults(problems)
 }
 
 function checkCompaction(uncleanable: number): CheckResult {
@@ -178,7 +178,7 @@ function warn(message: string): CheckResult {
   return { state: 'warning', message }
 }
 
-function joined(problems: readonly CheckResult[]): CheckResult {
+function combineResults(problems: readonly CheckResult[]): CheckResult {
   const state = problems.reduce<CheckResult['state']>((worst, problem) => worse(worst, problem.state), 'ok')
   return { state, message: problems.map(({ message }) => message).join('; ') }
 }

@@ -124,8 +124,8 @@ async function runTimed(check: HealthCheck, clock: Clock): Promise<TimedResult> 
   const startedMs = clock.monotonicMs()
   const timed = (result: CheckResult): TimedResult => ({ ...result, durationMs: clock.monotonicMs() - startedMs })
   try {
-    const answer = check.run()
-    return answer instanceof Promise ? await answer.then(timed) : timed(answer)
+    const outcome = check.run()
+    return outcome instanceof Promise ? await outcome.then(timed) : timed(outcome)
   } catch (error) {
     return timed({ state: 'error', message: `check failed: ${String(error)}` })
   }

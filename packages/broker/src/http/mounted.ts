@@ -41,23 +41,23 @@ export interface MountedApi {
   isLookup?(path: string): boolean
 }
 
-export const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
+export const READ_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 /** Prevents CSRF: a cross-site page cannot send these content types without a CORS preflight, which is rejected. */
 const CONTENT_TYPE = /^application\/(octet-stream|([\w.+-]+\+)?json)\b/i
 
-type Given = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isAdmin' | 'access'
+type ResolvedField = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isAdmin' | 'access'
 
-export async function answerMounted(
+export async function handleMounted(
   api: MountedApi,
-  { request, ...given }: Pick<MountedRequest, Given> & { readonly request: IncomingMessage },
+  { request, ...given }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
   tokens: TokenCheck
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
-  const asked = { ...given, method, accept, acceptEncoding, client, trust }
-  if (READING.has(method)) return api.handle({ ...asked, body: '' })
+  const common = { ...given, method, accept, acceptEncoding, client, trust }
+  if (READ_METHODS.has(method)) return api.handle({ ...common, body: '' })
   const isLookup = method === 'POST' && api.isLookup?.(given.path) === true
   if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
     return api.refuse(401, 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file')
@@ -67,5 +67,5 @@ export async function answerMounted(
   }
   const body = await readLimited(request, api.bodyBytesMax)
   if (body === null) return api.refuse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
-  return api.handle({ ...asked, body: body.toString('utf8') })
+  return api.handle({ ...common, body: body.toString('utf8') })
 }

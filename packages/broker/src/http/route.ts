@@ -56,7 +56,7 @@ export interface Route {
   /** The response may contain secrets, so every request is audited. */
   readonly isAudited?: true
   /** Exempts a liveness probe from the in-flight limit, because a rejection would get the broker restarted. */
-  readonly isVital?: true
+  readonly isLivenessProbe?: true
   handle(request: AdminRequest): AdminResponse | Promise<AdminResponse>
 }
 
@@ -76,7 +76,7 @@ export function timestamp(wallMs: number): string {
 }
 
 /** Whether a query flag such as `?verbose=1` is set. */
-export function isAsked(flag: string | null): boolean {
+export function isFlagSet(flag: string | null): boolean {
   return flag !== null && flag !== '0' && flag !== 'false'
 }
 
@@ -93,15 +93,15 @@ export function pageLimit(query: URLSearchParams): number | AdminResponse {
 }
 
 /** Letters, digits and common separators, which are safe in headers, log lines and queries. */
-const ACCEPTED = /^[A-Za-z0-9._:-]{1,64}$/
+const CORRELATION_ID_PATTERN = /^[A-Za-z0-9._:-]{1,64}$/
 
 /** The caller's correlation id if it is valid, otherwise a new one of 8 hexadecimal digits. */
 export function correlationId(header: string | readonly string[] | undefined, prng: Prng): string {
-  if (typeof header === 'string' && ACCEPTED.test(header)) return header
+  if (typeof header === 'string' && CORRELATION_ID_PATTERN.test(header)) return header
   return prng.u32().toString(16).padStart(8, '0')
 }
 
-export type Found =
+export type RouteMatch =
   | { readonly kind: 'route'; readonly route: Route; readonly params: ReadonlyMap<string, string> }
   | { readonly kind: 'wrong-method'; readonly allow: readonly string[] }
   | { readonly kind: 'unknown' }
@@ -123,15 +123,15 @@ export class Router {
     assert(patterns.size === routes.length, 'each route has its own pattern')
   }
 
-  find(method: string, path: string): Found {
+  find(method: string, path: string): RouteMatch {
     const segments = split(path)
     const wanted = method === 'HEAD' ? 'GET' : method
     const allow = new Set<string>()
     for (const { route, segments: pattern } of this.#entries) {
       const params = match(pattern, segments)
       if (params === null) continue
-      const isRefused = method === 'HEAD' && route.hasNoHead === true
-      if (route.method === wanted && !isRefused) return { kind: 'route', route, params }
+      const isHeadRejected = method === 'HEAD' && route.hasNoHead === true
+      if (route.method === wanted && !isHeadRejected) return { kind: 'route', route, params }
       allow.add(route.method)
       if (route.method === 'GET' && route.hasNoHead !== true) allow.add('HEAD')
     }

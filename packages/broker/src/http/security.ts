@@ -130,21 +130,21 @@ export async function httpsOf(listener: string, options: HttpsOptions): Promise<
   }
   const provisional = new WeakSet<object>()
   // The admin port opens before the metadata is loaded, so each handshake first looks for new dynamic settings.
-  const openStream: AdminTls['door']['openStream'] = (accepted, visitor) => {
+  const openStream: AdminTls['handshaker']['openStream'] = (accepted, callbacks) => {
     const layers = Object.values(dynamicLayers(options.config, image()))
     const current = image() === null ? null : JSON.stringify(layers.map(layer => [...layer]))
     if (current !== applied) certificate.reload()
     applied = current
     if (hasDynamicTls() && certificate.isProvisional) {
-      visitor.refused('the dynamic TLS settings are unusable, and the static ones could admit other clients')
+      callbacks.refused('the dynamic TLS settings are unusable, and the static ones could admit other clients')
       return accepted.destroy()
     }
-    const socket = certificate.door.openStream(accepted, visitor)
+    const socket = certificate.door.openStream(accepted, callbacks)
     if (image() === null) provisional.add(socket)
     return socket
   }
   return {
-    door: { openStream },
+    handshaker: { openStream },
     isOpen: options.isOpen,
     isOutdated: socket => provisional.has(socket) && hasDynamicTls(),
     close: () => certificate.stop()

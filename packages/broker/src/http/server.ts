@@ -3,22 +3,22 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { AssertionError, type Prng } from '@streambus/base'
 import type { Counter } from '@streambus/metrics'
-import type { AdminVisit, AuditEvents, Caller } from '../observability/audit/audit-events.ts'
+import type { AuditEvents, AuditedRequest, Caller } from '../observability/audit/audit-events.ts'
 import { clientText } from '../observability/logs/log.ts'
 import type { Telemetry } from '../observability/telemetry.ts'
 import type { Subject } from '../security/acl/authorizer.ts'
 import { type HttpAccess, TOKEN_PRINCIPAL } from '../security/acl/http-access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ANONYMOUS } from '../security/session.ts'
-import { refusal, type TokenCheck } from './access.ts'
+import { type TokenCheck, tokenError } from './access.ts'
 import { readJson, send } from './body.ts'
 import { ClientErrors } from './client-errors.ts'
 import { AdminConnections } from './connections.ts'
-import { answerMounted, type MountedApi, READING } from './mounted.ts'
-import { type AdminResponse, correlationId, type Found, failure, type Route, Router } from './route.ts'
-import { isEncrypted, type StreamDoor, TlsEntrance } from './tls-detecting-acceptor.ts'
+import { handleMounted, type MountedApi, READ_METHODS } from './mounted.ts'
+import { type AdminResponse, correlationId, failure, type Route, type RouteMatch, Router } from './route.ts'
+import { isEncrypted, TlsDetectingAcceptor, type TlsHandshaker } from './tls-detecting-acceptor.ts'
 import type { Tokens } from './tokens.ts'
-import { type AdminUsers, type Login, rightsOf } from './users.ts'
+import { type AdminUsers, type Login, permissionsOf } from './users.ts'
 
 const LIMITS = {
   /** At this limit, the longest idle connection is closed. */
@@ -35,9 +35,9 @@ const LIMITS = {
 }
 
 /** The HTTP statuses of denied and rate-limited requests. */
-const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
+const DENIED_STATUSES: ReadonlySet<number> = new Set([401, 403, 429])
 /** After a 5xx status it is unknown whether a change took effect. */
-const FAILED = 500
+const SERVER_ERROR = 500
 
 export type AdminLimits = Readonly<typeof LIMITS>
 
@@ -75,7 +75,7 @@ export interface BoundHttp {
 }
 
 export interface AdminTls {
-  readonly door: StreamDoor
+  readonly handshaker: TlsHandshaker
   /** Whether a path is also served in plaintext. Other plaintext requests are redirected to https. */
   readonly isOpen: (path: string) => boolean
   /** Whether the handshake used static settings that the metadata has since overridden. Default: never. */
@@ -84,7 +84,7 @@ export interface AdminTls {
   readonly close: () => void
 }
 
-type Target = Found | { readonly kind: 'mounted'; readonly api: MountedApi }
+type Target = RouteMatch | { readonly kind: 'mounted'; readonly api: MountedApi }
 
 interface Exchange {
   readonly request: IncomingMessage
@@ -104,8 +104,8 @@ export class AdminServer {
   readonly #limits: AdminLimits
   readonly #connections: AdminConnections
   readonly #limited: { readonly requests: Counter; readonly connections: Counter }
-  readonly #entrance: TlsEntrance | null
-  #underWay = 0
+  readonly #acceptor: TlsDetectingAcceptor | null
+  #inFlight = 0
 
   constructor(options: AdminServerOptions) {
     this.#options = options
@@ -127,7 +127,7 @@ export class AdminServer {
       (request, response) => void this.#serve(request, response)
     )
     this.#server.timeout = limits.idleMs
-    this.#entrance = this.#openEntrance(options)
+    this.#acceptor = this.#createAcceptor(options)
     const { httpRateLimited } = options.metrics.cells
     this.#limited = {
       requests: httpRateLimited.child('requests'),
@@ -147,14 +147,14 @@ export class AdminServer {
     return this.#connections.count
   }
 
-  #openEntrance({ tls = null, clock }: AdminServerOptions): TlsEntrance | null {
+  #createAcceptor({ tls = null, clock }: AdminServerOptions): TlsDetectingAcceptor | null {
     if (tls === null) return null
-    return new TlsEntrance(this.#server, {
-      door: tls.door,
+    return new TlsDetectingAcceptor(this.#server, {
+      handshaker: tls.handshaker,
       clock,
       limitMs: this.#limits.headersMs,
-      onEntered: (accepted, socket) => this.#connections.replace(accepted, socket),
-      onRefused: (accepted, reason) => this.#reportNoTls(accepted, reason)
+      onSecure: (accepted, socket) => this.#connections.replace(accepted, socket),
+      onHandshakeFailed: (accepted, reason) => this.#reportHandshakeFailure(accepted, reason)
     })
   }
 
@@ -168,7 +168,7 @@ export class AdminServer {
     repeated.remind('admin-accept', { log, level: 'warn', message: `${this.#title}: accept failed`, fields })
   }
 
-  #reportNoTls({ remoteAddress }: Socket, reason: string): void {
+  #reportHandshakeFailure({ remoteAddress }: Socket, reason: string): void {
     const { log, repeated } = this.#options
     const host = clientText(String(remoteAddress))
     const message = `${this.#title}: TLS handshake failed`
@@ -192,7 +192,7 @@ export class AdminServer {
       // The event loop retries a failed accept, but without a listener the error would crash the process.
       this.#server.on('error', error => this.#reportAccept(error))
       const { address, port } = this.#server.address() as AddressInfo
-      resolve({ host: address, port, isTls: this.#entrance !== null })
+      resolve({ host: address, port, isTls: this.#acceptor !== null })
     })
     return promise
   }
@@ -204,7 +204,7 @@ export class AdminServer {
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#server.close(() => resolve())
     this.#server.closeIdleConnections()
-    this.#entrance?.close()
+    this.#acceptor?.close()
     const timer = this.#options.clock.after(graceMs, () => this.#server.closeAllConnections())
     await promise
     timer.cancel()
@@ -214,7 +214,7 @@ export class AdminServer {
   disconnect(): void {
     this.#server.close()
     this.#server.closeAllConnections()
-    this.#entrance?.close()
+    this.#acceptor?.close()
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -231,20 +231,20 @@ export class AdminServer {
     const { path, query } = parseTarget(request.url ?? '/')
     const found = this.#find(request.method ?? '', path)
     this.#count(1)
-    const answer = await this.#answerOrFailure(found, query, exchange)
+    const result = await this.#respondOrFail(found, query, exchange)
     // Audit before sending, while the client's address is still available.
-    this.#audit(exchange, found, answer)
+    this.#audit(exchange, found, result)
     const isLast = !this.#server.listening
-    const bodyBytes = await send({ request, response, correlationId: id, isLast }, answer)
+    const bodyBytes = await send({ request, response, correlationId: id, isLast }, result)
     if (exchange.isBeingHandled) this.#connections.ended(request.socket)
     this.#count(-1)
-    this.#report(exchange, found, { ...answer, bodyBytes })
+    this.#report(exchange, found, { ...result, bodyBytes })
   }
 
   /** The gauge is shared by all HTTP servers of the broker. */
   #count(change: 1 | -1): void {
     const { httpRequestsInFlight } = this.#options.metrics.cells
-    this.#underWay += change
+    this.#inFlight += change
     httpRequestsInFlight.set(httpRequestsInFlight.value + change)
   }
 
@@ -253,10 +253,10 @@ export class AdminServer {
     return api === undefined ? this.#router.find(method, path) : { kind: 'mounted', api }
   }
 
-  async #answerOrFailure(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
+  async #respondOrFail(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
     const { request, id } = exchange
     try {
-      return await this.#answer(found, query, exchange)
+      return await this.#respond(found, query, exchange)
     } catch (error) {
       if (error instanceof AssertionError) throw error
       const path = clientText(parseTarget(request.url ?? '/').path)
@@ -273,21 +273,21 @@ export class AdminServer {
     }
   }
 
-  async #answer(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
+  async #respond(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
     const { request, response, id } = exchange
     const { path } = parseTarget(request.url ?? '/')
     const { tls = null } = this.#options
     if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return toHttps(request)
     if (tls?.isOutdated?.(request.socket)) return reconnect()
-    const isVital = found.kind === 'route' && found.route.isVital === true
-    if (!isVital && this.#underWay > this.#limits.inFlight) {
+    const isLivenessProbe = found.kind === 'route' && found.route.isLivenessProbe === true
+    if (!isLivenessProbe && this.#inFlight > this.#limits.inFlight) {
       this.#limited.requests.add(1)
       const busy = failure(503, 'too_many_requests', `${this.#limits.inFlight} requests are in flight; try again`)
       return { ...busy, headers: { 'Retry-After': '1' } }
     }
     const route = found.kind === 'route' ? found.route : null
-    const entry = await this.#enter(exchange, route)
-    if ('status' in entry) return entry
+    const permissions = await this.#authenticate(exchange, route)
+    if ('status' in permissions) return permissions
     const caller = this.#callerOf(exchange)
     const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
     if (found.kind === 'mounted') {
@@ -295,7 +295,7 @@ export class AdminServer {
       this.#connections.began(request.socket)
       const isAdmin = exchange.login === null || exchange.login.result === 'admin'
       const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
-      return answerMounted(found.api, { request, path, query, ...identity, signal: untilOver(response) }, entry)
+      return handleMounted(found.api, { request, path, query, ...identity, signal: closeSignal(response) }, permissions)
     }
     if (found.kind === 'unknown') {
       const paths = [...new Set(this.#router.routes.map(({ path: pattern }) => pattern))]
@@ -303,12 +303,13 @@ export class AdminServer {
     }
     if (found.kind === 'wrong-method') {
       const allow = found.allow.join(', ')
-      const refused = failure(405, 'method_not_allowed', `this path allows only ${allow}`, { allow: found.allow })
-      return { ...refused, headers: { Allow: allow } }
+      const rejection = failure(405, 'method_not_allowed', `this path allows only ${allow}`, { allow: found.allow })
+      return { ...rejection, headers: { Allow: allow } }
     }
     const { params } = found
-    const refused = refusal(found.route, entry, request.headers.authorization) ?? aclRefusal(found.route, access)
-    if (refused !== null) return refused
+    const rejection =
+      tokenError(found.route, permissions, request.headers.authorization) ?? aclError(found.route, access)
+    if (rejection !== null) return rejection
     const given = {
       params,
       query,
@@ -317,12 +318,12 @@ export class AdminServer {
       correlationId: id,
       caller,
       access,
-      signal: untilOver(response)
+      signal: closeSignal(response)
     }
     let body: unknown
     if (found.route.method !== 'GET') {
       const read = await readJson(request)
-      if ('refusal' in read) return read.refusal
+      if ('error' in read) return read.error
       body = read.value
     }
     exchange.isBeingHandled = true
@@ -331,17 +332,18 @@ export class AdminServer {
   }
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */
-  async #enter(exchange: Exchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
+  async #authenticate(exchange: Exchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
     const { request } = exchange
     const { users = null, tokens } = this.#options
     const { path } = parseTarget(request.url ?? '/')
     if (users === null || (route !== null && users.isOpen(path)) || tokens.accepts(request.headers.authorization))
       return tokens
-    exchange.login = await users.enter(request)
+    exchange.login = await users.authenticate(request)
     const { result: role } = exchange.login
     if (typeof role !== 'string') return role
-    const rights = rightsOf(role, route)
-    if (route === null || route.access === undefined || route.access === 'open' || rights.accepts('')) return rights
+    const permissions = permissionsOf(role, route)
+    if (route === null || route.access === undefined || route.access === 'open' || permissions.accepts(''))
+      return permissions
     return failure(403, 'forbidden', `the role ${role} does not permit this request; roles are assigned in admin.users`)
   }
 
@@ -354,24 +356,25 @@ export class AdminServer {
   #principalOf({ request: { headers, socket }, login }: Exchange): string {
     if (login !== null) return `User:${login.user}`
     if (this.#options.tokens.accepts(headers.authorization)) return TOKEN_PRINCIPAL
-    return this.#entrance?.principalOf(socket) ?? ANONYMOUS
+    return this.#acceptor?.principalOf(socket) ?? ANONYMOUS
   }
 
   #callerOf({ request, login }: Exchange): Caller {
     const client_host = clientText(String(request.socket.remoteAddress))
     const user = login?.user ?? null
     if (user !== null) return { client_host, user: clientText(user) }
-    const token = this.#options.tokens.placeOf(request.headers.authorization)
+    const token = this.#options.tokens.locationOf(request.headers.authorization)
     return token === null ? { client_host } : { client_host, token }
   }
 
   /** Audits denials, changes and reads of sensitive data. */
   #audit(exchange: Exchange, found: Target, { status, route = '', changed = {} }: AdminResponse): void {
     const { request, id, isBeingHandled, login } = exchange
-    const isRefused = REFUSALS.has(status)
-    const isAction = isBeingHandled && (status < 400 || status >= FAILED) && isAudited(found, request.method, route)
-    if (!isRefused && !isAction) return
-    const visit = {
+    const isDenied = DENIED_STATUSES.has(status)
+    const isAction =
+      isBeingHandled && (status < 400 || status >= SERVER_ERROR) && isAudited(found, request.method, route)
+    if (!isDenied && !isAction) return
+    const audited = {
       caller: this.#callerOf(exchange),
       method: clientText(request.method ?? ''),
       // An unknown path is not recorded, because it may contain a misplaced secret.
@@ -380,12 +383,12 @@ export class AdminServer {
       correlationId: id
     }
     const { audit } = this.#options
-    if (isAction) return audit?.adminActed(visit, changed)
-    audit?.adminRefused(visit, login?.isUser === true)
-    this.#reportRefused(visit)
+    if (isAction) return audit?.adminAction(audited, changed)
+    audit?.adminDenied(audited, login?.isUser === true)
+    this.#reportDenied(audited)
   }
 
-  #reportRefused({ caller, method, path, status, correlationId: id }: AdminVisit): void {
+  #reportDenied({ caller, method, path, status, correlationId: id }: AuditedRequest): void {
     const { log, repeated } = this.#options
     const fields = { event: 'admin_refused', ...caller, method, path, status, correlation_id: id }
     const line = { log, level: 'warn', message: `${this.#title}: a request was denied`, fields } as const
@@ -422,27 +425,27 @@ export class AdminServer {
   }
 }
 
-function aclRefusal({ clusterOperation }: Route, access: HttpAccess | undefined): AdminResponse | null {
+function aclError({ clusterOperation }: Route, access: HttpAccess | undefined): AdminResponse | null {
   if (clusterOperation === undefined || (access?.isAllowed(clusterOperation, 'CLUSTER', CLUSTER_NAME) ?? true))
     return null
   return failure(403, 'forbidden', `the ACLs do not allow ${clusterOperation} on the cluster`)
 }
 
-function isAudited(found: Target, method = '', answered: string): boolean {
-  if (found.kind === 'mounted') return !READING.has(method) && found.api.isChange?.(method, answered) === true
+function isAudited(found: Target, method = '', route: string): boolean {
+  if (found.kind === 'mounted') return !READ_METHODS.has(method) && found.api.isChange?.(method, route) === true
   return found.kind === 'route' && (found.route.method !== 'GET' || found.route.isAudited === true)
 }
 
 /** Redirects a plaintext request to https. */
 function toHttps({ headers: { host = '' }, url = '' }: IncomingMessage): AdminResponse {
-  const answer = failure(307, 'tls_needed', 'this port requires TLS: use https')
-  if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return answer
-  return { ...answer, headers: { Location: `https://${host}${url}` } }
+  const result = failure(307, 'tls_needed', 'this port requires TLS: use https')
+  if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return result
+  return { ...result, headers: { Location: `https://${host}${url}` } }
 }
 
 function reconnect(): AdminResponse {
-  const answer = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: reconnect')
-  return { ...answer, headers: { Connection: 'close', 'Retry-After': '0' } }
+  const result = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: reconnect')
+  return { ...result, headers: { Connection: 'close', 'Retry-After': '0' } }
 }
 
 /** Split by hand: the URL parser throws for targets that a client may well send, such as `//`. */
@@ -453,7 +456,7 @@ function parseTarget(target: string): { readonly path: string; readonly query: U
 }
 
 /** Aborted when the response is complete or the connection closes. */
-function untilOver(response: ServerResponse): AbortSignal {
+function closeSignal(response: ServerResponse): AbortSignal {
   const controller = new AbortController()
   response.once('close', () => controller.abort())
   return controller.signal

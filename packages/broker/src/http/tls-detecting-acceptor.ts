@@ -4,34 +4,34 @@ import type { Socket } from 'node:net'
 import type { Clock } from '@streambus/base'
 
 /** Performs the server side of a TLS handshake. */
-export interface StreamDoor {
+export interface TlsHandshaker {
   openStream(
     accepted: Socket,
-    visitor: { entered(principal: string | null): void; refused(reason: string): void }
+    callbacks: { entered(principal: string | null): void; refused(reason: string): void }
   ): Socket
 }
 
-export interface TlsEntranceOptions {
-  readonly door: StreamDoor
+export interface TlsDetectingAcceptorOptions {
+  readonly handshaker: TlsHandshaker
   readonly clock: Clock
   /** The time limit from accepting a connection to completing its handshake. */
   readonly limitMs: number
   /** Called after the handshake, with the TLS socket that wraps `accepted`. */
-  readonly onEntered: (accepted: Socket, socket: Socket) => void
-  readonly onRefused: (accepted: Socket, reason: string) => void
+  readonly onSecure: (accepted: Socket, socket: Socket) => void
+  readonly onHandshakeFailed: (accepted: Socket, reason: string) => void
 }
 
 /** The first byte of a TLS handshake. No HTTP method starts with it. */
 const HANDSHAKE = 0x16
 
 /** Intercepts the server's `connection` event. Create it before adding other listeners for that event. */
-export class TlsEntrance {
-  readonly #options: TlsEntranceOptions
+export class TlsDetectingAcceptor {
+  readonly #options: TlsDetectingAcceptorOptions
   readonly #serve: (socket: Socket) => void
   readonly #waiting = new Set<Socket>()
   readonly #principals = new WeakMap<Socket, string>()
 
-  constructor(server: Server, options: TlsEntranceOptions) {
+  constructor(server: Server, options: TlsDetectingAcceptorOptions) {
     this.#options = options
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
@@ -55,34 +55,34 @@ export class TlsEntrance {
     const { clock, limitMs } = this.#options
     this.#waiting.add(accepted)
     const timer = clock.after(limitMs, () => accepted.destroy())
-    const isOver = (): void => {
+    const stopWaiting = (): void => {
       timer.cancel()
       this.#waiting.delete(accepted)
     }
-    accepted.once('close', isOver)
+    accepted.once('close', stopWaiting)
     // The HTTP server has no error listener on this socket yet, and the client may disconnect at any time.
     accepted.on('error', () => accepted.destroy())
     accepted.once('readable', () => {
       const first = accepted.read(1) as Buffer | null
       if (first === null) return void accepted.destroy()
       accepted.unshift(first)
-      if (first[0] === HANDSHAKE) return this.#shakeHands(accepted, isOver)
-      isOver()
+      if (first[0] === HANDSHAKE) return this.#handshake(accepted, stopWaiting)
+      stopWaiting()
       this.#serve(accepted)
     })
   }
 
-  #shakeHands(accepted: Socket, isOver: () => void): void {
-    const { door, onEntered, onRefused } = this.#options
-    const socket = door.openStream(accepted, {
+  #handshake(accepted: Socket, stopWaiting: () => void): void {
+    const { handshaker, onSecure, onHandshakeFailed } = this.#options
+    const socket = handshaker.openStream(accepted, {
       entered: principal => {
         if (principal !== null) this.#principals.set(socket, principal)
-        isOver()
-        onEntered(accepted, socket)
+        stopWaiting()
+        onSecure(accepted, socket)
         this.#serve(socket)
       },
       refused: reason => {
-        onRefused(accepted, reason)
+        onHandshakeFailed(accepted, reason)
         // Otherwise the rejected client would wait until `limitMs`.
         accepted.destroy()
       }

@@ -18,22 +18,22 @@ export interface TokensOptions {
   readonly onProblem: (problem: string) => void
 }
 
-interface Known {
+interface TokenDigest {
   readonly digest: Buffer
   /** Identifies the token without revealing it: `admin.tokens 1`, `admin.tokens.file line 3`. */
-  readonly place: string
+  readonly location: string
 }
 
 /** The bearer tokens of the admin port. Tokens are compared by digest, and never appear in logs or errors. */
 export class Tokens {
   readonly #options: TokensOptions
-  readonly #listed: readonly Known[]
-  #fromFile: readonly Known[] = []
+  readonly #listed: readonly TokenDigest[]
+  #fromFile: readonly TokenDigest[] = []
   #readMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TokensOptions) {
     this.#options = options
-    this.#listed = options.listed.map((token, i) => ({ digest: digest(token), place: `admin.tokens ${i + 1}` }))
+    this.#listed = options.listed.map((token, i) => ({ digest: digest(token), location: `admin.tokens ${i + 1}` }))
   }
 
   /** Whether any token or token file is configured. */
@@ -48,17 +48,17 @@ export class Tokens {
   }
 
   accepts(authorization: string | undefined): boolean {
-    return this.placeOf(authorization) !== null
+    return this.locationOf(authorization) !== null
   }
 
   /** Where the presented token is configured; null if it is invalid. The comparison takes constant time. */
-  placeOf(authorization: string | undefined): string | null {
+  locationOf(authorization: string | undefined): string | null {
     const token = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1]
     this.#reread()
     const given = digest(token ?? '')
     let found: string | null = null
     for (const known of [...this.#listed, ...this.#fromFile]) {
-      found = timingSafeEqual(known.digest, given) ? known.place : found
+      found = timingSafeEqual(known.digest, given) ? known.location : found
     }
     return found
   }
@@ -81,7 +81,7 @@ export class Tokens {
     const bad = lines.findIndex(line => isToken(line) && !format.pattern.test(line))
     if (bad >= 0) return `admin.tokens.file ${path}: line ${bad + 1} must be ${format.allowed}`
     this.#fromFile = lines.flatMap((line, i) =>
-      isToken(line) ? [{ digest: digest(line), place: `admin.tokens.file line ${i + 1}` }] : []
+      isToken(line) ? [{ digest: digest(line), location: `admin.tokens.file line ${i + 1}` }] : []
     )
     return null
   }

@@ -10,8 +10,8 @@ export const ROLES = ['read', 'operate', 'admin'] as const
 export type Role = (typeof ROLES)[number]
 
 /** A successful login is cached for this long, because checking a password takes milliseconds. */
-const KNOWN_MS = 60_000
-const KNOWN_MAX = 1_000
+const LOGIN_CACHE_MS = 60_000
+const LOGIN_CACHE_MAX = 1_000
 /** Maximum failed logins per address and minute. */
 const FAILURES_MAX = 10
 const FAILURES_MS = 60_000
@@ -46,7 +46,7 @@ export interface AdminUsersOptions {
 
 export class AdminUsers {
   readonly #options: AdminUsersOptions
-  readonly #known = new Map<string, { readonly role: Role; readonly untilMs: number }>()
+  readonly #cachedLogins = new Map<string, { readonly role: Role; readonly untilMs: number }>()
   readonly #failures = new Map<string, { count: number; readonly untilMs: number }>()
 
   constructor(options: AdminUsersOptions) {
@@ -57,39 +57,39 @@ export class AdminUsers {
     return isOpenPath(path, this.#options.isMetricsOpen)
   }
 
-  async enter({ headers, socket }: IncomingMessage): Promise<Login> {
-    const [, given = ''] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? []
-    if (given === '') return { user: null, isUser: false, result: ASK }
-    const credentials = credentialsIn(given)
+  async authenticate({ headers, socket }: IncomingMessage): Promise<Login> {
+    const [, encoded = ''] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? []
+    if (encoded === '') return { user: null, isUser: false, result: LOGIN_REQUIRED }
+    const credentials = credentialsIn(encoded)
     const { user } = credentials
-    const result = await this.#check(given, credentials, socket.remoteAddress ?? '')
+    const result = await this.#check(encoded, credentials, socket.remoteAddress ?? '')
     return { user, isUser: this.#options.roles.has(user), result }
   }
 
-  async #check(given: string, credentials: Credentials, address: string): Promise<Role | AdminResponse> {
+  async #check(encoded: string, credentials: Credentials, address: string): Promise<Role | AdminResponse> {
     const nowMs = this.#options.clock.monotonicMs()
-    const key = createHash('sha256').update(given).digest('base64')
-    const known = this.#known.get(key)
+    const key = createHash('sha256').update(encoded).digest('base64')
+    const known = this.#cachedLogins.get(key)
     if (known !== undefined && nowMs < known.untilMs) return known.role
-    if (this.#hasToWait(address, nowMs)) return WAIT
+    if (this.#isRateLimited(address, nowMs)) return TOO_MANY_FAILURES
     const role = await this.#roleBy(credentials)
     // Check again, so that concurrent guesses cannot bypass the limit on failed logins.
-    if (this.#hasToWait(address, nowMs)) return WAIT
+    if (this.#isRateLimited(address, nowMs)) return TOO_MANY_FAILURES
     if (role === null) {
       this.#failed(address, nowMs)
-      return ASK
+      return LOGIN_REQUIRED
     }
-    if (this.#known.size >= KNOWN_MAX) this.#known.clear()
-    this.#known.set(key, { role, untilMs: nowMs + KNOWN_MS })
+    if (this.#cachedLogins.size >= LOGIN_CACHE_MAX) this.#cachedLogins.clear()
+    this.#cachedLogins.set(key, { role, untilMs: nowMs + LOGIN_CACHE_MS })
     return role
   }
 
   async #roleBy({ user, password }: Credentials): Promise<Role | null> {
-    const isRight = await this.#options.check(user, password)
-    return isRight === true ? (this.#options.roles.get(user) ?? null) : null
+    const isValid = await this.#options.check(user, password)
+    return isValid === true ? (this.#options.roles.get(user) ?? null) : null
   }
 
-  #hasToWait(address: string, nowMs: number): boolean {
+  #isRateLimited(address: string, nowMs: number): boolean {
     const failures = this.#failures.get(address)
     return failures !== undefined && nowMs < failures.untilMs && failures.count >= FAILURES_MAX
   }
@@ -109,24 +109,24 @@ interface Credentials {
   readonly password: string
 }
 
-function credentialsIn(given: string): Credentials {
-  const text = Buffer.from(given, 'base64').toString('utf8')
+function credentialsIn(encoded: string): Credentials {
+  const text = Buffer.from(encoded, 'base64').toString('utf8')
   const at = text.indexOf(':')
   return { user: text.slice(0, Math.max(0, at)), password: text.slice(at + 1) }
 }
 
-const ASK: AdminResponse = {
+const LOGIN_REQUIRED: AdminResponse = {
   ...failure(401, 'unauthorized', 'log in as a user of admin.users, or send Authorization: Bearer TOKEN'),
   headers: { 'WWW-Authenticate': 'Basic realm="StreamBus", charset="UTF-8"' }
 }
 
-const WAIT: AdminResponse = {
+const TOO_MANY_FAILURES: AdminResponse = {
   ...failure(429, 'too_many_failures', `${FAILURES_MAX} logins from this address have failed; wait a minute`),
   headers: { 'Retry-After': '60' }
 }
 
 /** Presents a role as a TokenCheck, which passes if the role may use the route. */
-export function rightsOf(role: Role, route: Route | null): TokenCheck {
+export function permissionsOf(role: Role, route: Route | null): TokenCheck {
   const least: Role = route?.access === 'token' ? 'admin' : 'operate'
   const isEnough = ROLES.indexOf(role) >= ROLES.indexOf(least)
   return { isConfigured: true, accepts: () => isEnough }

@@ -20,7 +20,7 @@ import { bindQueues } from './metrics/queues.ts'
 import { bindRemoteState } from './metrics/remote-gauges.ts'
 import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from './metrics/requests.ts'
 import { bindLogState } from './metrics/storage.ts'
-import { TopicChoice, TopicSlots } from './metrics/topic-slots.ts'
+import { TopicFilter, TopicSlots } from './metrics/topic-slots.ts'
 import { bindPartitions } from './metrics/traffic.ts'
 
 export interface InstrumentOptions {
@@ -68,14 +68,14 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
   const requestClock = new RequestClock(clock, metrics.isEnabled)
   if (!metrics.isEnabled) return { ...SILENT_INSTRUMENTS, requestClock }
   const budget = new SeriesBudget(metrics, () => settings()['metrics.series.max'])
-  const choice = new TopicChoice(
+  const filter = new TopicFilter(
     () => ({ include: settings()['metrics.topics.include'], exclude: settings()['metrics.topics.exclude'] }),
     patternOfSetting
   )
   const slots = new TopicSlots(
     () => settings()['metrics.topics.max'],
     name => INTERNAL_TOPICS.has(name),
-    choice
+    filter
   )
   bindState(metrics, view, clock)
   const groupsMax = (): number => settings()['metrics.groups.max']

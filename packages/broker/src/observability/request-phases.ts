@@ -14,15 +14,15 @@ const PHASES = ['queue', 'local', 'commit', 'remote', 'response_queue', 'send'] 
 export type Phase = (typeof PHASES)[number]
 
 /** The phase that gets the time from the handler's return to its response, excluding `parkedMs`. Default: commit. */
-const REST_PHASES: Readonly<Record<string, Phase>> = { Fetch: 'local', JoinGroup: 'remote', SyncGroup: 'remote' }
+const COMPLETION_PHASES: Readonly<Record<string, Phase>> = { Fetch: 'local', JoinGroup: 'remote', SyncGroup: 'remote' }
 
-export function restPhaseOf(apiName: string): Phase {
-  return REST_PHASES[apiName] ?? 'commit'
+export function completionPhaseOf(apiName: string): Phase {
+  return COMPLETION_PHASES[apiName] ?? 'commit'
 }
 
 /** The request's latency without intentional waits, such as long polls and rebalances. */
-export function ownMsOf({ receivedMs, handledMs, parkedMs, readyMs }: RequestTrack, restPhase: Phase): number {
-  return restPhase === 'remote' ? handledMs - receivedMs : readyMs - receivedMs - parkedMs
+export function activeMsOf({ receivedMs, handledMs, parkedMs, readyMs }: RequestTrack, completionPhase: Phase): number {
+  return completionPhase === 'remote' ? handledMs - receivedMs : readyMs - receivedMs - parkedMs
 }
 
 export interface PhaseSpan {
@@ -35,7 +35,7 @@ export interface PhaseSpan {
 /** The request's non-empty phases, in order. `sent` is null if there was no response. */
 export function phasesOf(
   { arrivedMs, receivedMs, handledMs, parkedMs, readyMs }: RequestTrack,
-  restPhase: Phase,
+  completionPhase: Phase,
   sent: { readonly flushedMs: number; readonly sentMs: number } | null
 ): readonly PhaseSpan[] {
   // A parked request, such as a long poll, waits first and does its remaining work afterwards.
@@ -44,7 +44,7 @@ export function phasesOf(
     { phase: 'queue', startMs: arrivedMs, endMs: receivedMs },
     { phase: 'local', startMs: receivedMs, endMs: handledMs },
     { phase: 'remote', startMs: handledMs, endMs: resumedMs },
-    { phase: restPhase, startMs: resumedMs, endMs: readyMs }
+    { phase: completionPhase, startMs: resumedMs, endMs: readyMs }
   ]
   if (sent !== null) {
     spans.push({ phase: 'response_queue', startMs: readyMs, endMs: sent.flushedMs })

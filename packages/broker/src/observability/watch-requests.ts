@@ -16,19 +16,19 @@ import {
   type RequestLimits,
   type WaitProbe
 } from './metrics/requests.ts'
-import { ownMsOf, type Phase, type PhaseSpan, phasesOf, restPhaseOf } from './request-phases.ts'
+import { activeMsOf, completionPhaseOf, type Phase, type PhaseSpan, phasesOf } from './request-phases.ts'
 import type { Telemetry } from './telemetry.ts'
 import {
-  NOTHING,
+  NO_SUBJECT,
   namesOf,
   type RequestSubject,
   spansOf,
   subjectOf,
   type TopicNames,
-  withAnswer
+  withResponse
 } from './traces/request-spans.ts'
 import type { SpanSink } from './traces/span-exporter.ts'
-import { openTracing, RatioSampler, TraceBudget } from './traces/tracing.ts'
+import { openTracing, RatioSampler, TraceRateLimit } from './traces/tracing.ts'
 
 export interface WatchOptions extends Telemetry {
   readonly apis: readonly MeasuredApi[]
@@ -74,24 +74,24 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
     cells.consumeLatency.setExemplar({ ...root, value: seconds - track.parkedMs / 1000, timeMs })
   }
   const lines = new RequestLines(log.named('requests'), repeated)
-  const notable = new NotableRequests({ apis, limits, lines, topicNames, spans, prng, traced })
-  const onError = notable.erred.bind(notable)
+  const reporter = new RequestReporter({ apis, limits, lines, topicNames, spans, prng, traced })
+  const onError = reporter.responseErrors.bind(reporter)
   return {
-    probe: bothProbes(bindRequests(metrics, { apis, limits, waits, onError }), notable),
+    probe: combineProbes(bindRequests(metrics, { apis, limits, waits, onError }), reporter),
     async close({ isClean }) {
       await spans?.close(isClean ? SPANS_GRACE_MS : 0)
     }
   }
 }
 
-export interface NotableLimits {
+export interface ReportThresholds {
   readonly 'slow.request.ms': number
   readonly 'tracing.sample.ratio': number
 }
 
-export interface NotableOptions {
+export interface RequestReporterOptions {
   readonly apis: Iterable<{ readonly key: number; readonly name: string }>
-  readonly limits: () => NotableLimits
+  readonly limits: () => ReportThresholds
   readonly lines: RequestLines
   readonly topicNames: TopicNames
   /** Null if tracing is disabled. */
@@ -109,11 +109,11 @@ export interface TracedRoot {
 
 interface Api {
   readonly name: string
-  readonly restPhase: Phase
+  readonly completionPhase: Phase
 }
 
 /** The state that is attached to a request until its response has been sent. */
-class Note {
+class RequestState {
   readonly isSampled: boolean
   subject: RequestSubject
   isSlow = false
@@ -127,7 +127,7 @@ class Note {
     this.subject = subject
   }
 
-  get isNotable(): boolean {
+  get shouldTrace(): boolean {
     return this.isSlow || this.isSampled || this.error !== null
   }
 }
@@ -136,17 +136,17 @@ class Note {
  * Logs slow and failed requests. With tracing, they and a sample of all other requests become spans, which are built
  * afterwards from the recorded timestamps. Any other request costs only a few comparisons.
  */
-export class NotableRequests implements RequestProbe {
-  readonly #options: NotableOptions
+export class RequestReporter implements RequestProbe {
+  readonly #options: RequestReporterOptions
   readonly #apis: Api[] = []
   readonly #sampler = new RatioSampler()
-  readonly #slow = new TraceBudget()
-  readonly #failed = new TraceBudget()
+  readonly #slow = new TraceRateLimit()
+  readonly #failed = new TraceRateLimit()
 
-  constructor(options: NotableOptions) {
+  constructor(options: RequestReporterOptions) {
     this.#options = options
     for (const { key, name } of options.apis) {
-      this.#apis[key] = { name, restPhase: restPhaseOf(name) }
+      this.#apis[key] = { name, completionPhase: completionPhaseOf(name) }
     }
   }
 
@@ -160,66 +160,70 @@ export class NotableRequests implements RequestProbe {
     const { spans, limits, topicNames } = this.#options
     // Without tracing, the topic and group are extracted only if the request turns out to be slow or failed.
     if (spans === null) track.note = request
-    else track.note = new Note(this.#sampler.takes(limits()['tracing.sample.ratio']), subjectOf(request, topicNames))
+    else
+      track.note = new RequestState(
+        this.#sampler.admits(limits()['tracing.sample.ratio']),
+        subjectOf(request, topicNames)
+      )
   }
 
   /** Called before `finished` with the response's first error code and its first server error code, or 0. */
-  erred(track: RequestTrack, first: number, ours: number): void {
+  responseErrors(track: RequestTrack, first: number, serverError: number): void {
     const { spans, lines } = this.#options
-    if (ours === 0 && spans === null && !lines.wantsAll) return
-    const note = this.#noteOf(track)
-    note.errorType = errorByCode(ours === 0 ? first : ours).name
-    if (ours !== 0) note.error = note.errorType
+    if (serverError === 0 && spans === null && !lines.logsEveryRequest) return
+    const note = this.#stateOf(track)
+    note.errorType = errorByCode(serverError === 0 ? first : serverError).name
+    if (serverError !== 0) note.error = note.errorType
     track.note = note
   }
 
-  finished(track: RequestTrack, answer: object): void {
+  finished(track: RequestTrack, response: object): void {
     const { limits, spans, lines } = this.#options
-    const { restPhase } = this.#apis[track.apiKey] as Api
-    const isSlow = ownMsOf(track, restPhase) > limits()['slow.request.ms']
-    const isPlain = spans === null && !isSlow && !(track.note instanceof Note) && !lines.wantsAll
-    const note = isPlain ? null : this.#noteOf(track)
+    const { completionPhase } = this.#apis[track.apiKey] as Api
+    const isSlow = activeMsOf(track, completionPhase) > limits()['slow.request.ms']
+    const isUnreported = spans === null && !isSlow && !(track.note instanceof RequestState) && !lines.logsEveryRequest
+    const note = isUnreported ? null : this.#stateOf(track)
     track.note = note
     if (note === null) return
     note.isSlow = isSlow
-    if (!note.isNotable && !lines.wantsAll) track.note = null
+    if (!note.shouldTrace && !lines.logsEveryRequest) track.note = null
     else {
-      note.subject = withAnswer(note.subject, answer)
-      if (track.responseBytes === 0) this.#conclude(track, note, null)
+      note.subject = withResponse(note.subject, response)
+      if (track.responseBytes === 0) this.#report(track, note, null)
     }
   }
 
   /** The handler threw, so there is no response. */
   failed(track: RequestTrack): void {
-    const note = this.#noteOf(track)
+    const note = this.#stateOf(track)
     note.error = note.errorType = 'UNKNOWN_SERVER_ERROR'
-    this.#conclude(track, note, null)
+    this.#report(track, note, null)
   }
 
   sent(track: RequestTrack, flushedMs: number, sentMs: number): void {
-    if (track.note instanceof Note) this.#conclude(track, track.note, { flushedMs, sentMs })
+    if (track.note instanceof RequestState) this.#report(track, track.note, { flushedMs, sentMs })
   }
 
-  #noteOf({ note }: RequestTrack): Note {
-    if (note instanceof Note) return note
-    return new Note(false, note === null ? NOTHING : namesOf(note, this.#options.topicNames))
+  #stateOf({ note }: RequestTrack): RequestState {
+    if (note instanceof RequestState) return note
+    return new RequestState(false, note === null ? NO_SUBJECT : namesOf(note, this.#options.topicNames))
   }
 
-  #conclude(track: RequestTrack, note: Note, sent: { flushedMs: number; sentMs: number } | null): void {
+  #report(track: RequestTrack, note: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
     const { lines } = this.#options
-    const { name, restPhase } = this.#apis[track.apiKey] as Api
+    const { name, completionPhase } = this.#apis[track.apiKey] as Api
     const { subject, error, errorType } = note
-    const phases = phasesOf(track, restPhase, sent)
-    const traceId = note.isNotable ? this.#trace(track, note, phases) : null
-    const ownMs = ownMsOf(track, restPhase)
-    const story = { apiName: name, track, subject, phases, ownMs, error: errorType, traceId }
-    if (note.isSlow) lines.slow(story)
-    if (error !== null) lines.failed(story)
-    if (lines.wantsAll) lines.all(story)
+    const phases = phasesOf(track, completionPhase, sent)
+    const traceId = note.shouldTrace ? this.#trace(track, note, phases) : null
+    const activeMs = activeMsOf(track, completionPhase)
+    const completed = { apiName: name, track, subject, phases, activeMs, error: errorType, traceId }
+    if (note.isSlow) lines.slow(completed)
+    if (error !== null) lines.failed(completed)
+    if (lines.logsEveryRequest) lines.all(completed)
   }
 
   /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */
-  #trace(track: RequestTrack, note: Note, phases: readonly PhaseSpan[]): string | null {
+  #trace(track: RequestTrack, note: RequestState, phases: readonly PhaseSpan[]): string | null {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
     const { name } = this.#apis[track.apiKey] as Api
@@ -232,8 +236,8 @@ export class NotableRequests implements RequestProbe {
       errorType: note.errorType
     })
     const budget = note.error === null ? this.#slow : this.#failed
-    if (!note.isSampled && !budget.takes(Math.max(track.receivedMs, track.readyMs))) {
-      spans.leaveOut(specs.length)
+    if (!note.isSampled && !budget.admits(Math.max(track.receivedMs, track.readyMs))) {
+      spans.countSkipped(specs.length)
       return null
     }
     const traceId = hex(prng, 16)
@@ -246,7 +250,7 @@ export class NotableRequests implements RequestProbe {
 }
 
 /** Returns a probe that forwards every call to both probes. */
-export function bothProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
+export function combineProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
   return {
     surplus(surplus) {
       first.surplus(surplus)
@@ -260,9 +264,9 @@ export function bothProbes(first: RequestProbe, second: RequestProbe): RequestPr
       first.started(track, request)
       second.started(track, request)
     },
-    finished(track, answer) {
-      first.finished(track, answer)
-      second.finished(track, answer)
+    finished(track, response) {
+      first.finished(track, response)
+      second.finished(track, response)
     },
     failed(track) {
       first.failed(track)

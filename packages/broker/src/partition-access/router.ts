@@ -92,14 +92,14 @@ export class Router {
   ): Promise<void> {
     const { route, send, deadlineMs } = call
     const requests: Promise<void>[] = []
-    for (const [place, group] of Map.groupBy(keys, key => (this.#isClosed() ? STOPPING : route.locate(key)))) {
-      if (place instanceof DataAccessError) {
-        for (const key of group) settle(key, place)
+    for (const [target, group] of Map.groupBy(keys, key => (this.#isClosed() ? STOPPING : route.locate(key)))) {
+      if (target instanceof DataAccessError) {
+        for (const key of group) settle(key, target)
         continue
       }
       for (let at = 0; at < group.length; at += KEYS_MAX) {
         const part = group.slice(at, at + KEYS_MAX)
-        const response = this.#attempt(place, deadlineMs, route.limitOf?.(place) ?? null, () => send(place, part))
+        const response = this.#attempt(target, deadlineMs, route.limitOf?.(target) ?? null, () => send(target, part))
         const settleAll = (results: Outcome<readonly Outcome<T>[]>): void => {
           for (const [index, key] of part.entries())
             settle(key, results instanceof DataAccessError ? results : (results[index] as Outcome<T>))

@@ -1,12 +1,12 @@
 import { gunzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Compressed, takesGzip } from '../../src/http/body.ts'
+import { acceptsGzip, GzipCache } from '../../src/http/body.ts'
 
 test('gzip round-trips, and the same text is compressed only once', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 8 }), async pieces => {
-      const compressed = new Compressed()
+      const compressed = new GzipCache()
       const [first, second] = await Promise.all([compressed.of(pieces), compressed.of(pieces)])
       expect(second).toBe(first)
       expect(await compressed.of([...pieces])).not.toBe(first)
@@ -24,7 +24,7 @@ test('compressing a large text does not block the event loop', async () => {
     timer = setImmediate(count)
   }
   let timer = setImmediate(count)
-  await new Compressed().of(pieces)
+  await new GzipCache().of(pieces)
   clearImmediate(timer)
   expect(turns).toBeGreaterThanOrEqual(pieces.length)
 })
@@ -42,5 +42,5 @@ test.each([
   ['br;q=1.0, *;q=0.1', true],
   ['gzip;q=loud', false]
 ])('Accept-Encoding %s: %s', (header, takes) => {
-  expect(takesGzip(header)).toBe(takes)
+  expect(acceptsGzip(header)).toBe(takes)
 })

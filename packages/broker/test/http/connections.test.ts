@@ -79,8 +79,8 @@ describe('idle connections', () => {
   it('beyond the limit do not block the liveness probe, and are logged', async () => {
     const admin = await startServer()
     const sockets = await idleConnections(admin.port, 400)
-    const answer = await fetch(`${admin.url}/health/live`)
-    expect(answer.status).toBe(200)
+    const response = await fetch(`${admin.url}/health/live`)
+    expect(response.status).toBe(200)
     expect(admin.lines.filter(({ fields }) => fields['event'] === 'admin_connections_full').length).toBeGreaterThan(0)
     // 256 connections fit, and so does the probe.
     expect(admin.metrics.cells.httpRateLimited.child('connections').value).toBe(400 - 256 + 1)

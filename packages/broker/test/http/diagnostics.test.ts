@@ -5,7 +5,7 @@ let admin: RunningServer
 const get = (name: string, init: RequestInit = {}): Promise<Response> =>
   fetch(`${admin.url}/api/v1/diagnostics/${name}`, { ...init, headers: { Authorization: `Bearer ${TOKEN}` } })
 /** Only a running diagnostic has a timer on this clock. */
-const underWay = (): Promise<void> => expect.poll(() => admin.clock.timerCount).toBeGreaterThan(0)
+const untilRunning = (): Promise<void> => expect.poll(() => admin.clock.timerCount).toBeGreaterThan(0)
 
 beforeEach(async () => {
   admin = await startServer([], [TOKEN])
@@ -31,7 +31,7 @@ describe('diagnostics', () => {
 
   it('event-loop measures for the requested time', async () => {
     const asked = get('event-loop?seconds=2')
-    await underWay()
+    await untilRunning()
     admin.clock.advance(10)
     admin.clock.advance(25)
     admin.clock.advance(2_000)
@@ -53,7 +53,7 @@ describe('diagnostics', () => {
 
   it('cpu-profile gives a profile that names what ran', async () => {
     const asked = get('cpu-profile?seconds=1')
-    await underWay()
+    await untilRunning()
     const busyUntilMs = performance.now() + 150
     while (performance.now() < busyUntilMs) burn()
     admin.clock.advance(1_000)
@@ -96,7 +96,7 @@ describe('diagnostics', () => {
     const leaving = new AbortController()
     const first = get('cpu-profile?seconds=60', { signal: leaving.signal })
     const outcome = expect(first).rejects.toThrow()
-    await underWay()
+    await untilRunning()
     const second = await get('event-loop')
     expect([second.status, await second.json()]).toMatchObject([
       409,

@@ -9,7 +9,7 @@ class Fixture {
   readonly view = new FakeBrokerView()
   readonly clock = new ManualClock()
   probed: string[] = []
-  answerOf: (path: string) => Promise<DiskError | null> = () => Promise.resolve(null)
+  resultOf: (path: string) => Promise<DiskError | null> = () => Promise.resolve(null)
   heapUsed = 50
   uncleanable = 0
   versionWarning: string | null = null
@@ -21,7 +21,7 @@ class Fixture {
     disk: {
       probe: path => {
         this.probed.push(path)
-        return this.answerOf(path)
+        return this.resultOf(path)
       },
       runningMs: () => 3_400
     },
@@ -166,7 +166,7 @@ describe('the storage check', () => {
   it('tries a write in every directory at once, and is in error when none of them works', async () => {
     const fixture = new Fixture()
     const failure = new DiskError({ code: 'EROFS', operation: 'write', path: '/b/.health' })
-    fixture.answerOf = path => Promise.resolve(path === '/b' ? failure : null)
+    fixture.resultOf = path => Promise.resolve(path === '/b' ? failure : null)
     const [a, b] = [directory({ path: '/a' }), directory({ path: '/b' })]
     const message = '/b: a test write failed: write /b/.health: EROFS; check its disk (dmesg)'
     expect(await storage([a, b], fixture)).toEqual({ state: 'degraded', message })
@@ -176,7 +176,7 @@ describe('the storage check', () => {
 
   it('does not wait for a write that takes long, and leaves no timer', async () => {
     const fixture = new Fixture()
-    fixture.answerOf = () => new Promise(() => {})
+    fixture.resultOf = () => new Promise(() => {})
     const result = storage([directory({})], fixture)
     fixture.clock.advance(1_000)
     expect(await result).toEqual({ state: 'warning', message: '/data: a test write has been running for 3.4 s' })

@@ -22,15 +22,15 @@ function rig(seriesMax?: number) {
     isEnabled: true,
     ...(seriesMax === undefined ? {} : { seriesMax })
   })
-  const ask = async (query: string, accept?: string): Promise<Answer> => {
-    const answer = await asked(route, query, accept)
+  const ask = async (query: string, accept?: string): Promise<DetailedResponse> => {
+    const answer = await requestDetailed(route, query, accept)
     answer.end()
     return answer
   }
   return { view, route, ask }
 }
 
-interface Answer {
+interface DetailedResponse {
   readonly status: number
   readonly contentType: string
   readonly text: string
@@ -38,7 +38,11 @@ interface Answer {
   readonly end: () => void
 }
 
-async function asked(route: ReturnType<typeof rig>['route'], query: string, accept?: string): Promise<Answer> {
+async function requestDetailed(
+  route: ReturnType<typeof rig>['route'],
+  query: string,
+  accept?: string
+): Promise<DetailedResponse> {
   const over = new AbortController()
   const request = {
     params: new Map(),
@@ -255,14 +259,14 @@ describe('rejects with a remedy:', () => {
 
   test('anything while metrics are off', async () => {
     const route = metricsDetailedRoute({ view: new FakeBrokerView(), clock: new ManualClock(), isEnabled: false })
-    const { status, text } = await asked(route, 'family=streambus_topic_size_bytes')
+    const { status, text } = await requestDetailed(route, 'family=streambus_topic_size_bytes')
     expect([status, JSON.parse(text)]).toEqual([404, expect.objectContaining({ error: 'metrics_off' })])
   })
 
   test('a third request while two responses are being sent', async () => {
     const { ask, route } = rig()
     const query = 'family=streambus_topic_size_bytes'
-    const [first] = [await asked(route, query), await asked(route, query)]
+    const [first] = [await requestDetailed(route, query), await requestDetailed(route, query)]
     const { status, text } = await ask(query)
     expect([status, JSON.parse(text)]).toEqual([503, expect.objectContaining({ error: 'busy' })])
     first.end()
@@ -276,7 +280,7 @@ test('computing and writing the response does not block the event loop', async (
   const clock = new BusyClock(new ManualClock())
   const route = metricsDetailedRoute({ view, clock, isEnabled: true })
   let text: string | null = null
-  void asked(route, 'family=streambus_partition_end_offset').then(answer => (text = answer.text))
+  void requestDetailed(route, 'family=streambus_partition_end_offset').then(answer => (text = answer.text))
   let turns = 0
   while (text === null && turns < 10_000) {
     await Promise.resolve()

@@ -155,15 +155,15 @@ async function readiness(path: string): Promise<unknown[]> {
 
 describe('liveness and readiness', () => {
   it.each(['/ready', '/health/ready'])('%s follows the status of the broker', async path => {
-    const answers: unknown[] = []
+    const responses: unknown[] = []
     for (const status of ['starting', 'running', 'stopping'] as const) {
       admin.view.currentStatus = status
-      answers.push(await readiness(path))
+      responses.push(await readiness(path))
     }
     admin.view.currentStatus = 'running'
     admin.view.currentDirectories = [directory({ error: 'the disk is gone' })]
-    answers.push(await readiness(path))
-    expect(answers).toEqual([
+    responses.push(await readiness(path))
+    expect(responses).toEqual([
       [503, { status: 'not ready', reason: 'starting' }, 0],
       [200, { status: 'ready' }, 1],
       [503, { status: 'not ready', reason: 'stopping' }, 0],
@@ -172,12 +172,12 @@ describe('liveness and readiness', () => {
   })
 
   it('?synced=1 fails until the replicas have been in the ISR once', async () => {
-    const answers: unknown[] = []
+    const responses: unknown[] = []
     for (const behind of [3, 0, 1]) {
       admin.view.currentReplicas = { ...admin.view.currentReplicas, behind }
-      answers.push(await readiness('/health/ready?synced=1'))
+      responses.push(await readiness('/health/ready?synced=1'))
     }
-    expect(answers).toEqual([
+    expect(responses).toEqual([
       [503, { status: 'not ready', reason: 'replicas', partitions_behind: 3 }, 1],
       [200, { status: 'ready' }, 1],
       [200, { status: 'ready' }, 1]

@@ -2,7 +2,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { SchemaTopic } from '../../src/http/schema-registry/topic-log.ts'
-import { AnywhereLog } from '../../src/http/schema-registry/topic-reader.ts'
+import { SchemasTopicReader } from '../../src/http/schema-registry/topic-reader.ts'
 import { type ClusterAccessOptions, ClusterReader } from '../../src/partition-access/cluster-access.ts'
 import { LocalReader } from '../../src/partition-access/local-access.ts'
 import { DataAccessError } from '../../src/partition-access/partition-access.ts'
@@ -39,12 +39,12 @@ test.each([
 
 test('schemas are read with the released RPC', async () => {
   const records = [{ offset: 0, key: null, value: null, timestampMs: 1 }]
-  const log = new AnywhereLog({
+  const log = new SchemasTopicReader({
     clock,
     own: {} as SchemaTopic,
-    place: () => 2,
+    locateLeader: () => 2,
     reader: () => readerWith([1, 2]),
-    ask: async (_, name) =>
+    sendRpc: async (_, name) =>
       name === 'schemaPage' ? { incarnation: 'T:0', endOffset: 1, records, nextOffset: 1 } : null
   })
   const read: unknown[] = []

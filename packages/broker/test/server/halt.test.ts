@@ -12,9 +12,9 @@ test.skipIf(process.platform === 'win32')(
     const module = new URL('../../src/server/stop-signals.ts', import.meta.url).href
     const script = `
     import fs from 'node:fs'
-    import { endProcess } from ${JSON.stringify(module)}
+    import { halt } from ${JSON.stringify(module)}
     fs.open(${JSON.stringify(pipe)}, 'r', () => {})
-    setTimeout(() => endProcess(74), 50)
+    setTimeout(() => halt(74), 50)
   `
     const { status, signal } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { timeout: 120_000 })
     expect([status, signal]).toEqual([74, null])

@@ -11,14 +11,14 @@ const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '
 /** Escapes a label value. Both exposition formats have the same rules. */
 export function escapeLabel(value: string): string {
   if (!NEEDS_ESCAPE.test(value)) return value
-  return visible(value).replace(/[\\\n"]/g, character => ESCAPES[character] as string)
+  return escapeControls(value).replace(/[\\\n"]/g, character => ESCAPES[character] as string)
 }
 
 /**
  * Label values come from clients, so control characters are written as `\x00`, except for the newline, which the
  * formats can escape. A literal backslash that looks like such an escape is escaped too, to keep values distinct.
  */
-function visible(value: string): string {
+function escapeControls(value: string): string {
   const unambiguous = value.replace(/\\(?=x[0-9a-f]{2})/g, '\\x5c')
   return unambiguous.replace(/\p{Cc}/gu, character => {
     return character === '\n' ? character : `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`

@@ -23,7 +23,7 @@ export interface MetricSnapshot {
 export class Snapshots {
   readonly #cells: Cells
   /** The single series of each unlabelled metric, and the zero placeholder of each empty family. */
-  readonly #alone = new Map<MetricKey, Child<Cell>>()
+  readonly #singleSeries = new Map<MetricKey, Child<Cell>>()
 
   constructor(cells: Cells) {
     this.#cells = cells
@@ -44,12 +44,12 @@ export class Snapshots {
     const holder: Cell | Family<Cell> = this.#cells[key]
     if (holder instanceof Family && holder.size > 0) return [...holder.children()]
     if (holder instanceof Family && definition.whenEmpty === null) return []
-    let alone = this.#alone.get(key)
-    if (alone === undefined) {
-      alone = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
-      this.#alone.set(key, alone)
+    let single = this.#singleSeries.get(key)
+    if (single === undefined) {
+      single = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
+      this.#singleSeries.set(key, single)
     }
-    return [alone]
+    return [single]
   }
 }
 

@@ -61,8 +61,8 @@ export function* writeSnapshot(
         const exemplar = format === 'openmetrics' ? exemplars?.get(at) : undefined
         parts.push(
           prefix,
-          spellValue(values[at++] as number),
-          exemplar === undefined ? '' : spellExemplar(exemplar),
+          formatValue(values[at++] as number),
+          exemplar === undefined ? '' : formatExemplar(exemplar),
           '\n'
         )
         lines++
@@ -89,13 +89,13 @@ function escapeHelp(help: string): string {
   return help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }
 
-function spellValue(value: number): string {
+function formatValue(value: number): string {
   if (value === Number.POSITIVE_INFINITY) return '+Inf'
   return value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value)
 }
 
 /** Empty for ids that are not hexadecimal: they identify no trace, and OpenMetrics limits an exemplar's length. */
-function spellExemplar({ value, traceId, spanId, timeMs }: Exemplar): string {
+function formatExemplar({ value, traceId, spanId, timeMs }: Exemplar): string {
   if (!TRACE_ID.test(traceId) || !SPAN_ID.test(spanId)) return ''
-  return ` # {trace_id="${traceId}",span_id="${spanId}"} ${spellValue(value)} ${timeMs / 1000}`
+  return ` # {trace_id="${traceId}",span_id="${spanId}"} ${formatValue(value)} ${timeMs / 1000}`
 }

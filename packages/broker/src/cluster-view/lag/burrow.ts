@@ -12,7 +12,7 @@ export interface CommitSample {
   readonly lag: number | null
 }
 
-export interface StatusQuestion {
+export interface StatusInput {
   /** The window of recent commits, oldest first. */
   readonly commits: readonly CommitSample[]
   /** High watermarks of the last minutes. */
@@ -37,11 +37,11 @@ export interface StatusQuestion {
  *
  * No commits: OK. Pure.
  */
-export function statusOf(question: StatusQuestion): LagStatus {
-  const { commits, currentLag, allowedLag = 0 } = question
+export function statusOf(input: StatusInput): LagStatus {
+  const { commits, currentLag, allowedLag = 0 } = input
   const last = commits.at(-1)
   if (last === undefined || currentLag <= allowedLag) return 'OK'
-  if (hasStopped(question) && !question.recentEndOffsets.some(end => end <= last.offset)) return 'STOP'
+  if (hasStopped(input) && !input.recentEndOffsets.some(end => end <= last.offset)) return 'STOP'
   if (hasRewound(commits)) return 'REWIND'
   if (commits.some(({ lag }) => lag !== null && lag <= allowedLag)) return 'OK'
   if (commits.every(({ offset }) => offset === last.offset)) return 'STALL'
@@ -55,7 +55,7 @@ export function worstOf(statuses: Iterable<LagStatus>): LagStatus {
   return STATUSES[worst] as LagStatus
 }
 
-function hasStopped({ commits, nowMs }: StatusQuestion): boolean {
+function hasStopped({ commits, nowMs }: StatusInput): boolean {
   const firstMs = commits[0]?.timeMs ?? nowMs
   const lastMs = commits.at(-1)?.timeMs ?? nowMs
   return nowMs - lastMs > lastMs - firstMs

@@ -10,11 +10,11 @@ import { CommitTracker } from './commit-tracker.ts'
 import {
   deletedLag,
   type GroupLagView,
+  type GroupOffset,
   type GroupSummary,
   noteIfAllRead,
-  type Pair,
   type PartitionLagView,
-  pairLag,
+  partitionLag,
   sumOf
 } from './lag-view.ts'
 import { LagSamples, trendOf } from './trend.ts'
@@ -25,7 +25,7 @@ const FULL: MeasureOptions = { withAges: true, budgetMs: 2_000 }
 /** The cheap measurement that is taken every few seconds for the trend. */
 const RECORDS_ONLY: MeasureOptions = { withAges: false, budgetMs: 200 }
 /** Callers within this time share one result. */
-const YOUNG_MS = 1_000
+const CACHE_MS = 1_000
 
 export interface GroupLagOptions {
   readonly shards: () => Iterable<GroupShard>
@@ -38,7 +38,7 @@ export interface GroupLagOptions {
 interface Snapshot {
   readonly group: GroupSummary
   readonly memberCount: number
-  readonly pairs: readonly Pair[]
+  readonly pairs: readonly GroupOffset[]
 }
 
 interface Measured extends Snapshot {
@@ -65,7 +65,7 @@ export class GroupLag implements GroupListener {
     const { clock, backlogs } = options
     this.#options = options
     this.#commits = new CommitTracker(clock, backlogs)
-    this.#round = new SharedResult({ clock, youngMs: YOUNG_MS, compute: () => this.#computeRound() })
+    this.#round = new SharedResult({ clock, youngMs: CACHE_MS, compute: () => this.#computeRound() })
   }
 
   offsetStored(
@@ -107,14 +107,14 @@ export class GroupLag implements GroupListener {
       this.#round.drop()
       return this.all()
     }
-    const isHere = ({ group }: GroupLagView): boolean => this.#isHere(group.groupId)
-    return views.every(isHere) ? views : views.filter(isHere)
+    const isCoordinated = ({ group }: GroupLagView): boolean => this.#coordinates(group.groupId)
+    return views.every(isCoordinated) ? views : views.filter(isCoordinated)
   }
 
   /** Null: this broker has no such group. */
   async one(groupId: string): Promise<GroupLagView | null> {
     const [view = null] = await this.#viewsOf(await this.#measure([groupId], FULL))
-    return this.#isHere(groupId) ? view : null
+    return this.#coordinates(groupId) ? view : null
   }
 
   get offsetCount(): number {
@@ -128,9 +128,9 @@ export class GroupLag implements GroupListener {
     const ids = this.#groupIds()
     const from = Math.max(0, this.#first === null ? 0 : ids.indexOf(this.#first))
     const groups = await this.#measure([...ids.slice(from), ...ids.slice(0, from)], FULL)
-    const cutShort = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
+    const firstEstimated = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
     // A group that is too large for one round must not starve the others.
-    this.#first = groups[cutShort === 0 ? 1 : cutShort]?.group.groupId ?? null
+    this.#first = groups[firstEstimated === 0 ? 1 : firstEstimated]?.group.groupId ?? null
     return { shards, views: await this.#viewsOf(groups) }
   }
 
@@ -152,7 +152,7 @@ export class GroupLag implements GroupListener {
       const found = shard?.find(group)
       // A share group has no committed offsets, so a lag of 0 would be wrong.
       if (shard === null || found === undefined || found.type === 'share') continue
-      const pairs: Pair[] = []
+      const pairs: GroupOffset[] = []
       for (const [topic, offsets] of shard.store.of(group)) {
         for (const [partition, { offset: committedOffset, metadata, commitMs }] of offsets) {
           pairs.push({ group, topic, partition, committedOffset, metadata, commitMs })
@@ -187,11 +187,11 @@ export class GroupLag implements GroupListener {
     return views
   }
 
-  #viewOf(pair: Pair, backlog: Backlog | null): PartitionLagView {
+  #viewOf(pair: GroupOffset, backlog: Backlog | null): PartitionLagView {
     if (!this.#options.backlogs.exists(pair)) return deletedLag(pair)
     const [window, nowMs] = [this.#commits.windows.find(pair), this.#options.clock.wallMs()]
     if (backlog !== null) noteIfAllRead(pair, backlog, window, nowMs)
-    return pairLag(pair, backlog, window, nowMs)
+    return partitionLag(pair, backlog, window, nowMs)
   }
 
   *#sampleSteps(groups: readonly Measured[]): Generator<void, void> {
@@ -206,7 +206,7 @@ export class GroupLag implements GroupListener {
       if (!Number.isNaN(lag)) this.#samplesOf(group.groupId).add({ timeMs, lag })
       yield
     }
-    for (const groupId of this.#samples.keys()) if (!this.#isHere(groupId)) this.#samples.delete(groupId)
+    for (const groupId of this.#samples.keys()) if (!this.#coordinates(groupId)) this.#samples.delete(groupId)
   }
 
   #groupIds(): string[] {
@@ -215,7 +215,7 @@ export class GroupLag implements GroupListener {
     return ids
   }
 
-  #isHere(groupId: string): boolean {
+  #coordinates(groupId: string): boolean {
     return this.#options.shardOf(groupId)?.find(groupId) !== undefined
   }
 

@@ -85,7 +85,7 @@ export function sumOf(partitions: readonly PartitionLagView[]): LagSum {
 }
 
 /** A group's committed offset in one partition. */
-export interface Pair extends GroupPartition {
+export interface GroupOffset extends GroupPartition {
   readonly committedOffset: number
   readonly metadata: string
   readonly commitMs: number
@@ -117,12 +117,12 @@ const UNKNOWN = {
 } as const
 
 /** The partition was deleted, and the offset is about to be. */
-export function deletedLag(pair: Pair): PartitionLagView {
+export function deletedLag(pair: GroupOffset): PartitionLagView {
   return { ...pair, ...NO_BACKLOG }
 }
 
-export function pairLag(
-  pair: Pair,
+export function partitionLag(
+  pair: GroupOffset,
   backlog: Backlog | null,
   window: CommitWindow | null,
   nowMs: number
@@ -156,7 +156,7 @@ export function pairLag(
 }
 
 /** With transactions, offsets alone cannot show that a group has read everything that it could. */
-export function noteIfAllRead(pair: Pair, backlog: Backlog, window: CommitWindow | null, nowMs: number): void {
+export function noteIfAllRead(pair: GroupOffset, backlog: Backlog, window: CommitWindow | null, nowMs: number): void {
   if (backlog.hasTransactions && (backlog.records === 0 || backlog.isHeldBack)) {
     window?.noteAllRead(pair.committedOffset, nowMs)
   }

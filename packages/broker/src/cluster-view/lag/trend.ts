@@ -2,7 +2,7 @@
 const FIELDS = 2
 
 /** A slope is significant above two standard errors, which noise alone reaches in 5 % of the windows. */
-const ERRORS_MIN = 2
+const STANDARD_ERRORS_MIN = 2
 
 export type LagDirection = 'growing' | 'steady' | 'shrinking'
 
@@ -68,7 +68,7 @@ export function trendOf(samples: readonly LagSample[]): Trend | null {
   const error = samples.length > 2 ? Math.sqrt(scatter / (samples.length - 2) / spread) : 0
   const times = samples.map(({ timeMs }) => timeMs)
   const change = perMs * (Math.max(...times) - Math.min(...times))
-  const isSteady = Math.abs(change) < 1 || Math.abs(perMs) <= ERRORS_MIN * error
+  const isSteady = Math.abs(change) < 1 || Math.abs(perMs) <= STANDARD_ERRORS_MIN * error
   return { recordsPerSecond: perMs * 1000, direction: isSteady ? 'steady' : perMs > 0 ? 'growing' : 'shrinking' }
 }
 

@@ -10,7 +10,7 @@ import type { QueueDetails, QueueMeasure, QueueSetting, QueueView } from './queu
 /** Below the timeout of the cluster view, so that a hung leader costs only its own partitions. */
 const TIMEOUT_MS = 2_500
 /** Callers within this time share one result. */
-const YOUNG_MS = 1_000
+const CACHE_MS = 1_000
 const SLICE_MS = 5
 
 export interface QueueServices {
@@ -43,7 +43,7 @@ export class GroupQueues {
   constructor(options: GroupQueuesOptions) {
     this.#options = options
     this.#brokers = new BrokerCalls({ ...options, timeoutMs: TIMEOUT_MS })
-    this.#round = new SharedResult({ clock: options.clock, youngMs: YOUNG_MS, compute: () => this.#computeRound() })
+    this.#round = new SharedResult({ clock: options.clock, youngMs: CACHE_MS, compute: () => this.#computeRound() })
   }
 
   /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */

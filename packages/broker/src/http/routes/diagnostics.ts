@@ -2,7 +2,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Clock } from '@streambus/base'
 import type { Log } from '../../observability/logs/log.ts'
-import { cpuProfileText, Exclusive, heapSnapshot, profileCpu, watchEventLoop } from '../diagnostics.ts'
+import { cpuProfileText, DiagnosticsLock, heapSnapshot, profileCpu, watchEventLoop } from '../diagnostics.ts'
 import { type AdminRequest, type AdminResponse, failure, json, type Route } from '../route.ts'
 
 const SECONDS_MAX = 60
@@ -24,12 +24,12 @@ interface Diagnosis {
 
 /** Diagnostics require a token, run one at a time, and last at most a minute. */
 export function diagnosticsRoutes(options: DiagnosticsOptions): readonly Route[] {
-  const exclusive = new Exclusive()
+  const lock = new DiagnosticsLock()
   const diagnoses = [eventLoop(options), heap(), cpuProfile(options), snapshot(options)]
-  return diagnoses.map(diagnosis => route(diagnosis, exclusive, options.log))
+  return diagnoses.map(diagnosis => route(diagnosis, lock, options.log))
 }
 
-function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log): Route {
+function route({ name, summary, run }: Diagnosis, lock: DiagnosticsLock, log: Log): Route {
   return {
     method: 'GET',
     path: `/api/v1/diagnostics/${name}`,
@@ -39,13 +39,13 @@ function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log
     hasNoHead: true,
     isAudited: true,
     async handle(request) {
-      const { current } = exclusive
-      const leave = exclusive.enter(name)
-      if (leave === null)
+      const { current } = lock
+      const release = lock.tryAcquire(name)
+      if (release === null)
         return failure(409, 'diagnosis_under_way', `${current} is in progress; retry when it has finished`)
       // The signal also fires if the response fails or the client disconnects.
-      request.signal.addEventListener('abort', leave, { once: true })
-      if (request.signal.aborted) leave()
+      request.signal.addEventListener('abort', release, { once: true })
+      if (request.signal.aborted) release()
       const { caller, correlationId } = request
       log.info('diagnostics requested', {
         event: 'diagnosis',

@@ -6,7 +6,7 @@ import { isReady } from '../../observability/metrics/broker.ts'
 import { rounded } from '../../observability/telemetry.ts'
 import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
 import { quorumProblem } from '../health-checks.ts'
-import { type AdminResponse, isAsked, json, type Route, timestamp } from '../route.ts'
+import { type AdminResponse, isFlagSet, json, type Route, timestamp } from '../route.ts'
 
 export interface HealthRouteOptions {
   readonly health: Health
@@ -26,7 +26,7 @@ export function healthRoute({ health, view, clock }: HealthRouteOptions): Route 
       const report = await health.run()
       const head = { status: statusOf(report), timestamp: timestamp(clock.wallMs()) }
       const status = report.isHealthy ? 200 : 503
-      if (!isAsked(query.get('verbose'))) return json(status, { ...head, checks: briefChecks(report) })
+      if (!isFlagSet(query.get('verbose'))) return json(status, { ...head, checks: briefChecks(report) })
       const uptime = Math.round(clock.monotonicMs() - view.startedMonotonicMs) / 1000
       const log_dirs = view.logDirectories().map(({ path, isNew = false }) => ({ path: resolve(path), new: isNew }))
       const identity = { uptime, version: view.version, environment: view.environment, log_dirs }
@@ -43,16 +43,16 @@ function statusOf({ isHealthy, checks }: HealthReport): 'healthy' | 'degraded' |
 
 function briefChecks({ checks }: HealthReport): Record<string, string> {
   const partsOf = (name: CheckGroup) => checks.filter(({ partOf, state }) => partOf === name && state !== 'ok')
-  return Object.fromEntries(CHECK_GROUPS.map(name => [name, briefly(name, partsOf(name))]))
+  return Object.fromEntries(CHECK_GROUPS.map(name => [name, summarizeGroup(name, partsOf(name))]))
 }
 
 /** `ok`, or the messages of the group's checks. Errors hide the milder messages. */
-function briefly(name: CheckGroup, problems: readonly CheckReport[]): string {
+function summarizeGroup(name: CheckGroup, problems: readonly CheckReport[]): string {
   const worst = problems.reduce<CheckState>((state, problem) => worse(state, problem.state), 'ok')
   if (worst === 'ok') return 'ok'
   const inError = problems.filter(({ state }) => state === 'error')
-  const told = inError.length > 0 ? inError : problems
-  const text = told.map(({ name: part, message }) => (part === name ? message : `${part}: ${message}`)).join('; ')
+  const shown = inError.length > 0 ? inError : problems
+  const text = shown.map(({ name: part, message }) => (part === name ? message : `${part}: ${message}`)).join('; ')
   return worst === 'error' ? text : `${worst}: ${text}`
 }
 
@@ -71,7 +71,7 @@ export function healthLiveRoute(): Route {
     method: 'GET',
     path: '/health/live',
     summary: 'liveness: 200 while the process responds',
-    isVital: true,
+    isLivenessProbe: true,
     handle: () => json(200, { status: 'alive' })
   }
 }
@@ -91,13 +91,13 @@ export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/
       const status = view.status()
       // Skips the health checks, because the disks are busy during startup and shutdown.
       if (status !== 'running') return json(503, { status: 'not ready', reason: status, ...recoveryOf(view) })
-      if (isAsked(query.get('synced')) && !wasInSync) {
+      if (isFlagSet(query.get('synced')) && !wasInSync) {
         const { behind } = view.replicas()
         if (behind > 0) return json(503, { status: 'not ready', reason: 'replicas', partitions_behind: behind })
         wasInSync = true
       }
-      const reason = isAsked(query.get('strict')) ? replicationProblem(view) : null
-      return reason === null ? answer(await health.run(), view) : json(503, { status: 'not ready', reason })
+      const reason = isFlagSet(query.get('strict')) ? replicationProblem(view) : null
+      return reason === null ? readinessResponse(await health.run(), view) : json(503, { status: 'not ready', reason })
     }
   }
 }
@@ -114,7 +114,7 @@ function replicationProblem(view: BrokerView): 'quorum' | 'fenced' | 'lagging' |
   return live.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
 }
 
-function answer(report: HealthReport, view: BrokerView): AdminResponse {
+function readinessResponse(report: HealthReport, view: BrokerView): AdminResponse {
   const failing = report.checks.filter(({ state }) => state === 'error')
   const checks = Object.fromEntries(failing.map(({ name, message }) => [name, message]))
   if (!isReady(view, report.isServing)) return json(503, { status: 'not ready', reason: 'checks', checks })

@@ -51,22 +51,24 @@ interface Change {
 
 function parse(body: unknown): Change | AdminResponse {
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
-    return refuse('the body must be an object such as {"level":"debug"}')
+    return badRequest('the body must be an object such as {"level":"debug"}')
   }
   const fields = new Map(Object.entries(body))
   const level: unknown = fields.get('level')
   const logger: unknown = fields.get('logger') ?? null
   const unknown = [...fields.keys()].filter(key => key !== 'level' && key !== 'logger')
-  if (unknown.length > 0) return refuse('known fields are level and logger')
+  if (unknown.length > 0) return badRequest('known fields are level and logger')
   if (logger !== null && (typeof logger !== 'string' || !LOGGER_NAME.test(logger))) {
-    return refuse('logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 characters long')
+    return badRequest(
+      'logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 characters long'
+    )
   }
   if (level === null && logger !== null) return { logger, level: null }
   if (typeof level === 'string' && isLogLevel(level)) return { logger, level }
-  return refuse(`level must be one of ${LOG_LEVELS.join(', ')}${logger === null ? '' : ', or null'}`)
+  return badRequest(`level must be one of ${LOG_LEVELS.join(', ')}${logger === null ? '' : ', or null'}`)
 }
 
-function refuse(message: string): AdminResponse {
+function badRequest(message: string): AdminResponse {
   return failure(400, 'invalid_log_level', message)
 }
 

@@ -10,7 +10,7 @@ import { metricsAreOff } from './metrics.ts'
 /** The series limit of one response: about 10 MB of text, and 30 MB of memory until it is sent. */
 const DETAILED_SERIES_MAX = 100_000
 /** The limit of concurrent detailed requests: enough for a pair of Prometheus servers. */
-const ANSWERS_MAX = 2
+const IN_FLIGHT_MAX = 2
 /** Lower than for /metrics, because the label strings of these series are not cached. */
 const LINES_PER_TURN = 1_000
 const RETRY_AFTER = { 'Retry-After': '1' }
@@ -26,7 +26,7 @@ export interface DetailedSources {
 /** Serves the requested families without the series limits of /metrics. The work is time-sliced. */
 export function metricsDetailedRoute(sources: DetailedSources): Route {
   const { view, clock, isEnabled, seriesMax = DETAILED_SERIES_MAX } = sources
-  let answers = 0
+  let inFlight = 0
   return {
     method: 'GET',
     path: '/metrics/detailed',
@@ -34,22 +34,22 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
     hasNoHead: true,
     async handle({ query, accept, signal, access }) {
       if (!isEnabled) return metricsAreOff()
-      const asked = detailedQuery(query)
-      if ('status' in asked) return asked
-      if (answers >= ANSWERS_MAX || signal.aborted) return busy()
-      answers++
-      signal.addEventListener('abort', () => void answers--, { once: true })
-      const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, asked)
+      const requested = detailedQuery(query)
+      if ('status' in requested) return requested
+      if (inFlight >= IN_FLIGHT_MAX || signal.aborted) return busy()
+      inFlight++
+      signal.addEventListener('abort', () => void inFlight--, { once: true })
+      const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, requested)
       if (listings === null) return tooMany(seriesMax)
       const format = negotiate(accept)
       const pieces = writeSnapshot(listings, format, LINES_PER_TURN)
-      return { status: 200, contentType: CONTENT_TYPES[format], text: '', stream: inTurnsOf(pieces, clock) }
+      return { status: 200, contentType: CONTENT_TYPES[format], text: '', stream: onePerTurn(pieces, clock) }
     }
   }
 }
 
 function busy(): AdminResponse {
-  const message = `the limit of ${ANSWERS_MAX} concurrent detailed requests is reached; retry in a second`
+  const message = `the limit of ${IN_FLIGHT_MAX} concurrent detailed requests is reached; retry in a second`
   return { ...failure(503, 'busy', message), headers: RETRY_AFTER }
 }
 
@@ -58,7 +58,7 @@ function tooMany(seriesMax: number): AdminResponse {
   return failure(400, 'too_many_series', message, { limit: seriesMax })
 }
 
-async function* inTurnsOf(pieces: Iterable<string>, clock: Clock): AsyncGenerator<string> {
+async function* onePerTurn(pieces: Iterable<string>, clock: Clock): AsyncGenerator<string> {
   let isFirst = true
   for (const piece of pieces) {
     if (!isFirst) await new Promise<void>(resolve => void clock.after(0, resolve))
@@ -70,7 +70,7 @@ async function* inTurnsOf(pieces: Iterable<string>, clock: Clock): AsyncGenerato
 /** The maximum number of values per parameter, because each value is compared with every name. */
 const VALUES_MAX = 100
 /** Maximum length of a value quoted in an error message. */
-const SHOWN_MAX = 100
+const QUOTED_LENGTH_MAX = 100
 
 const PARAMETERS = ['family', 'topic', 'group'] as const
 type Parameter = (typeof PARAMETERS)[number]
@@ -82,67 +82,67 @@ const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 export function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
   const unknown = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
   if (unknown !== undefined) {
-    return refused(
+    return badQuery(
       'unknown_parameter',
-      `unknown parameter ${shown(unknown)}; the parameters are ${PARAMETERS.join(', ')}`
+      `unknown parameter ${truncated(unknown)}; the parameters are ${PARAMETERS.join(', ')}`
     )
   }
-  const asked = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
+  const requested = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
   for (const name of PARAMETERS) {
-    const count = asked[name].length
+    const count = requested[name].length
     if (count > VALUES_MAX) {
       const message = `${name} is given ${count} times, at most ${VALUES_MAX} are allowed; use PREFIX* to match many`
-      return refused('too_many_values', message)
+      return badQuery('too_many_values', message)
     }
-    if (asked[name].includes('')) return refused('empty_value', `${name} is empty; specify a name or PREFIX*`)
+    if (requested[name].includes('')) return badQuery('empty_value', `${name} is empty; specify a name or PREFIX*`)
   }
-  const families = familiesOf(asked.family)
-  return 'status' in families ? families : filtered(families, asked)
+  const families = familiesOf(requested.family)
+  return 'status' in families ? families : filtered(families, requested)
 }
 
-function familiesOf(asked: readonly string[]): ReadonlySet<MetricKey> | AdminResponse {
+function familiesOf(requested: readonly string[]): ReadonlySet<MetricKey> | AdminResponse {
   const found = new Set<MetricKey>()
-  for (const text of asked) {
+  for (const text of requested) {
     const isWanted = nameFilter([text])
     const keys = [...FAMILIES].filter(([name]) => isWanted(name)).map(([, key]) => key)
-    if (keys.length === 0) return refusedFamily(text)
+    if (keys.length === 0) return badFamily(text)
     for (const key of keys) found.add(key)
   }
   if (found.size > 0) return found
-  return refused('no_family', 'family is missing: specify at least one of the families below, or PREFIX*')
+  return badQuery('no_family', 'family is missing: specify at least one of the families below, or PREFIX*')
 }
 
 function filtered(
   families: ReadonlySet<MetricKey>,
-  asked: Readonly<Record<Parameter, readonly string[]>>
+  requested: Readonly<Record<Parameter, readonly string[]>>
 ): DetailedQuery | AdminResponse {
   for (const label of ['topic', 'group'] as const) {
-    const isOfUse = [...families].some(key => (catalogue[key].labels as readonly string[]).includes(label))
-    if (asked[label].length === 0 || isOfUse) continue
-    const message = `${label}=${shown(asked[label][0] ?? '')} has no effect: none of the families in this request has that label`
-    return refused('filter_without_effect', message)
+    const hasLabel = [...families].some(key => (catalogue[key].labels as readonly string[]).includes(label))
+    if (requested[label].length === 0 || hasLabel) continue
+    const message = `${label}=${truncated(requested[label][0] ?? '')} has no effect: none of the families in this request has that label`
+    return badQuery('filter_without_effect', message)
   }
-  return { families, isTopicWanted: nameFilter(asked.topic), isGroupWanted: nameFilter(asked.group) }
+  return { families, isTopicWanted: nameFilter(requested.topic), isGroupWanted: nameFilter(requested.group) }
 }
 
-function refusedFamily(text: string): AdminResponse {
+function badFamily(text: string): AdminResponse {
   const known = CATALOGUE.find(({ name }) => name === text)
   if (known === undefined) {
-    return refused('unknown_family', `family=${shown(text)}: no family below has this name or prefix`)
+    return badQuery('unknown_family', `family=${truncated(text)}: no family below has this name or prefix`)
   }
   const why =
     known.cardinality === 'A'
       ? 'does not grow with topics or groups, so /metrics always has it'
       : 'is a counter, and only /metrics has counters; beyond its limits they are aggregated in __other__'
-  return refused('family_not_detailed', `family=${text} ${why}`)
+  return badQuery('family_not_detailed', `family=${text} ${why}`)
 }
 
-function refused(code: string, message: string): AdminResponse {
+function badQuery(code: string, message: string): AdminResponse {
   return failure(400, code, message, { families: [...FAMILIES.keys()] })
 }
 
-function shown(text: string): string {
-  return text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
+function truncated(text: string): string {
+  return text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
 }
 
 /** Matches exact names, and prefixes that end with `*`. An empty list matches every name. */

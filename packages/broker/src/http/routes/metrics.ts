@@ -1,7 +1,7 @@
 // GET /metrics for Prometheus, and GET /api/v1/monitoring/metrics for the main metrics as JSON.
 import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
-import { Compressed, takesGzip } from '../body.ts'
+import { acceptsGzip, GzipCache } from '../body.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
 
 /** The status 404 fails the scrape, so Prometheus reports `up == 0`. */
@@ -12,7 +12,7 @@ export function metricsAreOff(): AdminResponse {
 
 /** Negotiates OpenMetrics or text format 0.0.4, and gzip. */
 export function metricsRoute(metrics: BrokerMetrics): Route {
-  const compressed = new Compressed()
+  const compressed = new GzipCache()
   const vary = { Vary: 'Accept, Accept-Encoding' }
   return {
     method: 'GET',
@@ -23,7 +23,7 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
       if (!metrics.isEnabled) return metricsAreOff()
       const { contentType, pieces } = await metrics.expose(accept)
       const plain = { status: 200, contentType, text: '', pieces, headers: vary }
-      if (!takesGzip(acceptEncoding)) return plain
+      if (!acceptsGzip(acceptEncoding)) return plain
       return { ...plain, pieces: await compressed.of(pieces), headers: { ...vary, 'Content-Encoding': 'gzip' } }
     }
   }

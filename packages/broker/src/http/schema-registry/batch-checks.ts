@@ -15,12 +15,12 @@ import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
 import type { SchemaRules } from '../../config/topic.ts'
 
 /** Larger batches are validated in time slices. */
-const AT_ONCE_BYTES_MAX = 64 * 1024
+const SYNC_BYTES_MAX = 64 * 1024
 /** A batch that takes longer is validated again in time slices. */
-const AT_ONCE_MS_MAX = 20
+const SYNC_MS_MAX = 20
 const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
 /** The length of a time slice. */
-const TURN_MS = 5
+const SLICE_MS = 5
 /** Limits the record errors in one response, which should not be larger than its request. */
 const ERRORS_MAX = 1000
 
@@ -49,11 +49,11 @@ export class BatchChecks {
   }
 
   checkNow(topic: string, rules: SchemaRules, batch: Buffer): boolean {
-    const check = batch.length > AT_ONCE_BYTES_MAX ? null : this.#options.checkNow()
+    const check = batch.length > SYNC_BYTES_MAX ? null : this.#options.checkNow()
     if (check === null) return false
     const errors: RecordError[] = []
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + AT_ONCE_MS_MAX
+    const untilMs = clock.monotonicMs() + SYNC_MS_MAX
     for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
       if (clock.monotonicMs() >= untilMs) return false
       const problem = this.#problemOrTask(check, field)
@@ -71,7 +71,7 @@ export class BatchChecks {
     const check = await this.#options.check().catch((error: Error) => {
       throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its schemas cannot be read: ${error.message}`)
     })
-    const pause = turnKeeper(this.#options.clock, TURN_MS)
+    const pause = turnKeeper(this.#options.clock, SLICE_MS)
     for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
       const next = pause()
       if (next !== null) await next

@@ -19,7 +19,7 @@ export function bindSchemas(
     if (!isValid) cells.schemaValidationErrors.add(1)
   }
   return {
-    answered(route, status, durationMs) {
+    responded(route, status, durationMs) {
       cells.schemaRequests.child(route, String(status)).add(1)
       cells.schemaRequestDuration.child(route, String(status)).observe(durationMs / 1000)
     },
@@ -43,7 +43,7 @@ export function bindSchemas(
       if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...place })
       conflicts.add(message)
     },
-    uncounted(error) {
+    countFailed(error) {
       const fields = { event: 'schemas_unreadable', err: error }
       repeated.remind('schemas-unreadable', {
         log,

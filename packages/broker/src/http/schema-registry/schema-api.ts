@@ -13,23 +13,23 @@ import type {
   SchemaTask
 } from '@streambus/schema-registry'
 import { loadRegistry } from '@streambus/schema-registry/log'
-import type { AnywhereLog } from './topic-reader.ts'
+import type { SchemasTopicReader } from './topic-reader.ts'
 
 /** The first segments of the registry's paths: the admin port serves other paths too. */
 const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
 
 export interface SchemaProbe extends RegistryProbe {
-  answered(route: string, status: number, durationMs: number): void
+  responded(route: string, status: number, durationMs: number): void
   /** A record of the topic cannot be read, and is skipped. */
   damaged(offset: number, error: Error): void
   conflict(conflict: IdConflict): void
   bug(error: Error): void
   /** The schemas could not be counted, because `_schemas` is unreadable. */
-  uncounted(error: Error): void
+  countFailed(error: Error): void
 }
 
 export interface SchemaApiOptions {
-  readonly topic: AnywhereLog
+  readonly topic: SchemasTopicReader
   readonly probe: SchemaProbe
   readonly monotonicMs: () => number
   readonly clusterId: () => string
@@ -79,23 +79,23 @@ export class SchemaApi {
     const { probe, monotonicMs, notReady, worker } = this.#options
     const startedMs = monotonicMs()
     const problem = notReady()
-    if (problem !== null) return refusal(503, problem)
+    if (problem !== null) return registryError(503, problem)
     const api = worker && !isPlainRead(request) ? worker : (await this.#load()).api
     const response = await api.handle(request)
-    probe.answered(response.route, response.status, monotonicMs() - startedMs)
+    probe.responded(response.route, response.status, monotonicMs() - startedMs)
     return response
   }
 
   /** Null if unknown, and on brokers that do not lead the topic. Without schemas the registry stays unloaded. */
   async count(): Promise<SchemaCounts | null> {
     const { topic, notReady, probe } = this.#options
-    if (notReady() !== null || !topic.isHere) return null
+    if (notReady() !== null || !topic.isLocal) return null
     try {
       if (topic.endOffset === 0) return { subjects: 0, schemas: new Map() }
       const { registry } = await this.#load()
       return (await registry.state()).count()
     } catch (error) {
-      probe.uncounted(error as Error)
+      probe.countFailed(error as Error)
       return null
     }
   }
@@ -108,16 +108,16 @@ export class SchemaApi {
 
   /** Null: there are no schemas. */
   recordReader(): Promise<OrProblem<Pick<RecordReader, 'jsonOf'>> | null> {
-    return this.#ifThere<Pick<RecordReader, 'jsonOf'>>(registry => registry.recordReader(), { jsonOf: () => null })
+    return this.#readIfAny<Pick<RecordReader, 'jsonOf'>>(registry => registry.recordReader(), { jsonOf: () => null })
   }
 
   /** Null: there are no schemas. */
   catalogue(): Promise<OrProblem<Subjects> | null> {
     const { worker } = this.#options
-    return this.#ifThere(registry => registry.catalogue(worker ? task => worker.run(task) : null), NO_SUBJECTS)
+    return this.#readIfAny(registry => registry.catalogue(worker ? task => worker.run(task) : null), NO_SUBJECTS)
   }
 
-  async #ifThere<T>(read: (registry: Registry) => Promise<T>, empty: T): Promise<OrProblem<T> | null> {
+  async #readIfAny<T>(read: (registry: Registry) => Promise<T>, empty: T): Promise<OrProblem<T> | null> {
     const { topic, notReady } = this.#options
     try {
       const problem = notReady()
@@ -161,7 +161,7 @@ function isPlainRead({ method, query }: RegistryRequest): boolean {
 }
 
 /** An error in the registry's JSON format. */
-export function refusal(status: number, message: string): RegistryResponse {
+export function registryError(status: number, message: string): RegistryResponse {
   const text = JSON.stringify({ error_code: status, message })
   return { status, contentType: 'application/vnd.schemaregistry.v1+json', text, route: 'unmatched' }
 }

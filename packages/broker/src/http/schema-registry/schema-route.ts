@@ -1,20 +1,20 @@
 // Routes schema registry requests: the leader of `_schemas` handles them, and other brokers forward them to it.
 import type { Clock } from '@streambus/base'
 import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
-import { refusal, type SchemaApi } from './schema-api.ts'
+import { registryError, type SchemaApi } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
-import type { AskSchemas, SchemaPlace } from './topic-reader.ts'
+import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
 
 /** A failover takes a fraction of a second, or a few seconds after a network partition. */
 const WAIT_MS_MAX = 10_000
 const RETRY_MS = 50
 /** The first HTTP status of a server error. */
-const FAILED = 500
+const SERVER_ERROR = 500
 
 export interface SchemaRouteOptions {
   readonly clock: Clock
-  readonly place: () => SchemaPlace
-  readonly ask: AskSchemas
+  readonly locateLeader: () => SchemasLeader
+  readonly sendRpc: SchemasRpc
   /** Handles a request on this broker. */
   readonly handle: (request: RegistryRequest) => Promise<RegistryResponse>
 }
@@ -27,30 +27,30 @@ export class SchemaRoute {
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
-    const { clock, place, handle } = this.#options
+    const { clock, locateLeader, handle } = this.#options
     const untilMs = clock.monotonicMs() + WAIT_MS_MAX
     for (;;) {
-      const at = place()
+      const at = locateLeader()
       const response = at === 'here' ? await handle(request) : await this.#forward(at, request)
       // This request may have created the topic on another broker, or its leader may have changed.
-      if (response !== null && (response.status < FAILED || place() === at)) return response
+      if (response !== null && (response.status < SERVER_ERROR || locateLeader() === at)) return response
       // A retry of a successful DELETE would fail with 404.
       if (typeof at === 'number' && request.method === 'DELETE')
-        return refusal(503, `broker ${at} has not responded: check whether the deletion took effect`)
-      if (clock.monotonicMs() > untilMs) return refusal(503, 'the topic _schemas has no leader: try again')
+        return registryError(503, `broker ${at} has not responded: check whether the deletion took effect`)
+      if (clock.monotonicMs() > untilMs) return registryError(503, 'the topic _schemas has no leader: try again')
       await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
     }
   }
 
   /** Handles a forwarded request. Null: this broker does not lead the topic. */
   async handleForwarded(request: Omit<RegistryRequest, 'query'>, query: string): Promise<RegistryResponse | null> {
-    const { place, handle } = this.#options
-    return place() === 'here' ? handle({ ...request, query: new URLSearchParams(query) }) : null
+    const { locateLeader, handle } = this.#options
+    return locateLeader() === 'here' ? handle({ ...request, query: new URLSearchParams(query) }) : null
   }
 
   async #forward(at: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
     if (at === 'offline') return null
-    return (await this.#options.ask(at, 'schemaRequest', [request, query.toString()])) as RegistryResponse | null
+    return (await this.#options.sendRpc(at, 'schemaRequest', [request, query.toString()])) as RegistryResponse | null
   }
 }
 
@@ -70,5 +70,5 @@ export async function handleAsLeader(
   const response = await api.handle(request)
   if (response.status !== NOT_FOUND || response.route === 'unmatched') return response
   if (isEndKnown && (await topic.isComplete())) return response
-  return refusal(503, 'this broker cannot confirm that it has all records of _schemas: try again')
+  return registryError(503, 'this broker cannot confirm that it has all records of _schemas: try again')
 }

@@ -9,10 +9,10 @@ import { type HttpAccessOptions, httpSecurity, httpsOf } from '../security.ts'
 import { AdminServer, type BoundHttp } from '../server.ts'
 import { BatchChecks } from './batch-checks.ts'
 import { bindSchemas, observeSchemas } from './metrics.ts'
-import { refusal, SchemaApi } from './schema-api.ts'
+import { registryError, SchemaApi } from './schema-api.ts'
 import { handleAsLeader, SchemaRoute } from './schema-route.ts'
 import { NOT_RUNNING, TopicLocator, type TopicLocatorOptions } from './topic-locator.ts'
-import { AnywhereLog, type AskSchemas, type SchemaPlace } from './topic-reader.ts'
+import { type SchemasLeader, type SchemasRpc, SchemasTopicReader } from './topic-reader.ts'
 import { RegistryWorker } from './worker-host.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
@@ -50,15 +50,21 @@ export class SchemaService {
     this.#log = options.log.named('schemas')
     const { clock, metrics, version, running, repeated } = options
     const probe = bindSchemas(metrics, this.#log, repeated)
-    const place = (): SchemaPlace => this.#topic.place()
-    const ask: AskSchemas = (...rpc) => this.#topic.ask(...rpc)
+    const locateLeader = (): SchemasLeader => this.#topic.locateLeader()
+    const sendRpc: SchemasRpc = (...rpc) => this.#topic.sendRpc(...rpc)
     this.#topic = new TopicLocator(options)
     this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, probe, clock) : null
     this.#validator = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
-      topic: new AnywhereLog({ clock, own: this.#topic.local, place, reader: () => this.#topic.reader(), ask }),
+      topic: new SchemasTopicReader({
+        clock,
+        own: this.#topic.local,
+        locateLeader,
+        reader: () => this.#topic.reader(),
+        sendRpc
+      }),
       probe,
       monotonicMs: () => clock.monotonicMs(),
       clusterId: () => running()?.controller.image.clusterId ?? '',
@@ -70,14 +76,14 @@ export class SchemaService {
       clock,
       check: () => api.recordCheck(),
       checkNow: () => api.recordCheckNow(),
-      isLatest: () => place() === 'here',
+      isLatest: () => locateLeader() === 'here',
       worker: this.#validator,
       probe
     })
     this.route = new SchemaRoute({
       clock,
-      place,
-      ask,
+      locateLeader,
+      sendRpc,
       handle: request => handleAsLeader(this.#topic.local, api, request)
     })
     this.recordReader = () => api.recordReader()
@@ -88,7 +94,7 @@ export class SchemaService {
       handle: ({ method, path, query, accept, body, access }) =>
         this.route.handle({ method, path, query, accept, body, rights: access?.registryRights() }),
       isLookup: path => LOOKUP_PATH.test(path),
-      refuse: refusal,
+      refuse: registryError,
       // The other POST routes are lookups and compatibility tests.
       isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
     }
@@ -98,7 +104,7 @@ export class SchemaService {
   services(): Services {
     const page = async (fromOffset: number): Promise<unknown> => {
       await this.#topic.local.awaitEnd()
-      return this.#topic.place() === 'here' ? this.#topic.local.page(fromOffset) : null
+      return this.#topic.locateLeader() === 'here' ? this.#topic.local.page(fromOffset) : null
     }
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
       ['schemaRequest', this.route.handleForwarded.bind(this.route)],

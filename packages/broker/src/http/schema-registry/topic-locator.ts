@@ -10,7 +10,7 @@ import type { PartitionReader } from '../../partition-access/partition-access.ts
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { checkCompacted, checkPartitionCount, SchemaTopic } from './topic-log.ts'
-import type { AskSchemas, SchemaPlace } from './topic-reader.ts'
+import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
 
 export const NOT_RUNNING = 'the broker is starting or shutting down: try again'
 
@@ -37,7 +37,7 @@ export class TopicLocator {
     this.local = this.#openLocal()
   }
 
-  place(): SchemaPlace {
+  locateLeader(): SchemasLeader {
     const { controller, partitions, peers } = this.#options.running() ?? {}
     const partition = controller?.image.topicByName(SCHEMAS_TOPIC)?.partitions[0]
     // Without replication there is no other leader, so the local log reports its own error.
@@ -56,7 +56,7 @@ export class TopicLocator {
     return running.data.reader
   }
 
-  async ask(...rpc: Parameters<AskSchemas>): Promise<unknown> {
+  async sendRpc(...rpc: Parameters<SchemasRpc>): Promise<unknown> {
     try {
       return await this.#options.running()?.peers.ask(...rpc)
     } catch (error) {

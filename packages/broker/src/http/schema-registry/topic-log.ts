@@ -47,12 +47,12 @@ export class SchemaTopic implements SchemaLog {
   }
 
   get incarnation(): string {
-    const leader = this.#found()
+    const leader = this.#leaderIfExists()
     return leader === null ? '' : incarnationOf(leader.replica.topicId, leader.epoch)
   }
 
   get endOffset(): number {
-    return this.#found()?.replica.highWatermark ?? 0
+    return this.#leaderIfExists()?.replica.highWatermark ?? 0
   }
 
   /** False until a new leader has committed the records that the previous leader may have acknowledged. */
@@ -80,7 +80,7 @@ export class SchemaTopic implements SchemaLog {
   }
 
   async settle(): Promise<void> {
-    const leader = this.#found()
+    const leader = this.#leaderIfExists()
     if (leader === null || leader.isAllCommitted) return
     if (leader.inSyncCount < leader.minInSync) throw new SchemaLogError('it has too few in-sync replicas')
     await committed('an earlier write is not committed', waiter =>
@@ -145,7 +145,7 @@ export class SchemaTopic implements SchemaLog {
   }
 
   /** Null when there is no topic. An unreadable topic must not look like an empty one. */
-  #found(): Leadership | null {
+  #leaderIfExists(): Leadership | null {
     checkPartitionCount(this.#options.partitionCount())
     const leader = this.#options.leader()
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return null
@@ -154,7 +154,7 @@ export class SchemaTopic implements SchemaLog {
   }
 
   #leader(): Leadership {
-    const leader = this.#found()
+    const leader = this.#leaderIfExists()
     if (leader === null) throw new SchemaLogError('it was deleted')
     checkCompacted(leader.replica.settings)
     return leader

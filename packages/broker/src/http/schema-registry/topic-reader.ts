@@ -17,62 +17,62 @@ const FRESH_MS = 1_000
 const READ_TIMEOUT_MS = 5_000
 
 /** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `offline`: it has no leader. */
-export type SchemaPlace = 'here' | 'offline' | number
+export type SchemasLeader = 'here' | 'offline' | number
 
 /** Sends an RPC to another broker. Null: that broker is unreachable or no longer leads the topic. */
-export type AskSchemas = (
+export type SchemasRpc = (
   brokerId: number,
   name: 'schemaRequest' | 'schemaPage',
   args: readonly unknown[]
 ) => Promise<unknown>
 
-export interface AnywhereLogOptions {
+export interface SchemasTopicReaderOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** The local replica, which is used while this broker is the leader. */
   readonly own: SchemaTopic
-  readonly place: () => SchemaPlace
+  readonly locateLeader: () => SchemasLeader
   /** Throws SchemaLogError if the broker is not running, or if the topic's configuration makes it unusable. */
   readonly reader: () => Pick<PartitionReader, 'read'>
   /** The fallback for a leader whose release lacks the PartitionReader's RPCs. */
-  readonly ask: AskSchemas
+  readonly sendRpc: SchemasRpc
 }
 
-export class AnywhereLog implements SchemaLog {
-  readonly #options: AnywhereLogOptions
+export class SchemasTopicReader implements SchemaLog {
+  readonly #options: SchemasTopicReaderOptions
   /** The end of the log according to the leader's last response. */
   #seen = { incarnation: '', endOffset: 0 }
   #seenMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: AnywhereLogOptions) {
+  constructor(options: SchemasTopicReaderOptions) {
     this.#options = options
   }
 
   /** This broker leads the topic, or the topic does not exist. */
-  get isHere(): boolean {
-    return this.#options.place() === 'here'
+  get isLocal(): boolean {
+    return this.#options.locateLeader() === 'here'
   }
 
   get incarnation(): string {
-    return this.isHere ? this.#options.own.incarnation : this.#seen.incarnation
+    return this.isLocal ? this.#options.own.incarnation : this.#seen.incarnation
   }
 
   get endOffset(): number {
-    return this.isHere ? this.#options.own.endOffset : this.#seen.endOffset
+    return this.isLocal ? this.#options.own.endOffset : this.#seen.endOffset
   }
 
   /** `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
-    return this.isHere ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
+    return this.isLocal ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
   }
 
   /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */
   async refresh(): Promise<void> {
-    if (this.isHere) await this.#options.own.awaitEnd()
-    if (!this.isHere) await this.#page(Number.MAX_SAFE_INTEGER)
+    if (this.isLocal) await this.#options.own.awaitEnd()
+    if (!this.isLocal) await this.#page(Number.MAX_SAFE_INTEGER)
   }
 
   async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
-    if (this.isHere) return this.#options.own.read(fromOffset, onRecord)
+    if (this.isLocal) return this.#options.own.read(fromOffset, onRecord)
     const { records, nextOffset } = await this.#page(fromOffset)
     for (const record of records) onRecord(record)
     return nextOffset
@@ -94,7 +94,7 @@ export class AnywhereLog implements SchemaLog {
   }
 
   async #fetch(fromOffset: number): Promise<SchemaPage> {
-    const { reader, place, ask } = this.#options
+    const { reader, locateLeader, sendRpc } = this.#options
     const request = { topic: SCHEMAS_TOPIC, partition: 0, fromOffset, isReadCommitted: false }
     const read = await reader().read(request, { timeoutMs: READ_TIMEOUT_MS }).catch(asOutcome)
     if (!(read instanceof DataAccessError)) {
@@ -105,8 +105,8 @@ export class AnywhereLog implements SchemaLog {
       return { incarnation: incarnationOf(topicId, leaderEpoch), endOffset, records, nextOffset }
     }
     if (read.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(read.message)
-    const at = place()
-    const page = typeof at === 'number' ? ((await ask(at, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
+    const at = locateLeader()
+    const page = typeof at === 'number' ? ((await sendRpc(at, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
     if (page === null) throw new SchemaLogError('its leader does not respond')
     return page
   }

@@ -9,7 +9,7 @@ import {
   type StoredRecord,
   WriterFenced
 } from '@streambus/schema-registry/log'
-import { refusal, type SchemaProbe } from './schema-api.ts'
+import { registryError, type SchemaProbe } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 
 /** Structured cloning drops the class of an error. */
@@ -28,7 +28,7 @@ export interface ReadRecords {
   readonly nextOffset: number
 }
 
-export type ProbeEvent = Exclude<keyof SchemaProbe, 'answered' | 'uncounted'>
+export type ProbeEvent = Exclude<keyof SchemaProbe, 'responded' | 'countFailed'>
 
 /** Each message carries the current end of the log, which the registry reads synchronously. */
 export type ToWorker = { readonly id: number; readonly position: LogPosition | Failure } & (
@@ -47,7 +47,7 @@ export type FromWorker =
   | { readonly kind: 'probe'; readonly event: ProbeEvent; readonly args: readonly unknown[] }
 
 /** A thread that makes no progress for this long with requests pending is replaced, so no schema can block it. */
-const SILENCE_MS_MAX = 30_000
+const WATCHDOG_MS = 30_000
 
 type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' | 'append'>
 
@@ -95,8 +95,8 @@ export class RegistryWorker {
   #watch(isBusy: boolean): void {
     this.#watchdog?.cancel()
     if (!isBusy) return
-    this.#watchdog = this.#clock.after(SILENCE_MS_MAX, () => {
-      const message = `the registry thread was stopped after ${SILENCE_MS_MAX} ms without progress`
+    this.#watchdog = this.#clock.after(WATCHDOG_MS, () => {
+      const message = `the registry thread was stopped after ${WATCHDOG_MS} ms without progress`
       this.#probe.bug(new Error(message))
       void this.#worker?.terminate()
       this.#failAll(message)
@@ -119,7 +119,7 @@ export class RegistryWorker {
   #failAll(message: string): void {
     this.#worker = null
     this.#watch(false)
-    for (const resolve of this.#pending.values()) resolve(refusal(503, message))
+    for (const resolve of this.#pending.values()) resolve(registryError(503, message))
     this.#pending.clear()
   }
 

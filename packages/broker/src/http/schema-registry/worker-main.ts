@@ -26,7 +26,7 @@ function end(): LogPosition {
   return position
 }
 
-function ask(call: LogCall): Promise<ReadRecords | null> {
+function callHost(call: LogCall): Promise<ReadRecords | null> {
   const pending = Promise.withResolvers<ReadRecords | null>()
   calls.set(++lastCallId, pending)
   send({ kind: 'call', id: lastCallId, call })
@@ -45,13 +45,13 @@ const log: SchemaLog = {
     return end().endOffset
   },
   async read(fromOffset, onRecord) {
-    const read = await ask({ method: 'read', fromOffset })
+    const read = await callHost({ method: 'read', fromOffset })
     assert(read !== null, 'a read returns records')
     for (const record of read.records) onRecord(record)
     return read.nextOffset
   },
-  settle: async () => void (await ask({ method: 'settle' })),
-  append: async (records, expected) => void (await ask({ method: 'append', records, expected }))
+  settle: async () => void (await callHost({ method: 'settle' })),
+  append: async (records, expected) => void (await callHost({ method: 'append', records, expected }))
 }
 
 const api = new RegistryApi(

@@ -11,18 +11,25 @@ import type { AuditFields } from '../../security/audit/chain.ts'
 import { Repetitions } from '../../security/audit/repetitions.ts'
 import { ANONYMOUS, type Session } from '../../security/session.ts'
 import { clientText } from '../logs/log.ts'
-import { CHANGES, type ChangeContext, type ChangeWords, refusedText, type Wish } from './audited-changes.ts'
+import {
+  AUDITED_APIS,
+  type ChangeContext,
+  type ChangeDescriber,
+  type RequestedChange,
+  withErrorName
+} from './audited-changes.ts'
 
 /**
  * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
  * lines a minute, so an audit log of 1 GiB lasts more than a week.
  */
-const STRANGERS = { tellMax: 100, alikeMax: 10 }
-const NAMED = { tellMax: 1_000, alikeMax: 1_000 }
+const ANONYMOUS_LIMITS = { tellMax: 100, alikeMax: 10 }
+const AUTHENTICATED_LIMITS = { tellMax: 1_000, alikeMax: 1_000 }
 /** The limits for allowed operations, which `audit.log.allowed` enables. */
-const ALLOWED = { tellMax: 10_000, alikeMax: 10_000 }
+const ALLOWED_LIMITS = { tellMax: 10_000, alikeMax: 10_000 }
 /** Request fields that hold resource names. Config values and passwords are in other fields. */
-const NAMES = /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
+const NAME_FIELDS =
+  /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
 /** Maximum number of change texts per line. */
 const TEXTS_MAX = 100
 const TEXT_LENGTH_MAX = 500
@@ -59,7 +66,7 @@ export type Caller = Readonly<{
 }>
 
 /** An admin request that was denied, changed something or read sensitive data. */
-export interface AdminVisit {
+export interface AuditedRequest {
   readonly caller: Caller
   readonly method: string
   readonly path: string
@@ -68,28 +75,28 @@ export interface AdminVisit {
 }
 
 /** An administrative Kafka request that is in flight. */
-interface Begun {
+interface PendingChange {
   readonly api: string
-  readonly words: ChangeWords
+  readonly describer: ChangeDescriber
   readonly what: readonly string[]
-  readonly wishes: readonly Wish[]
+  readonly requested: readonly RequestedChange[]
   /** The request has `validateOnly` set. */
-  readonly isTrial: boolean
+  readonly isValidateOnly: boolean
 }
 
 /** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
 export class AuditEvents implements AccessProbe {
   readonly #options: AuditEventsOptions
-  readonly #strangers: Repetitions
-  readonly #named: Repetitions
+  readonly #anonymous: Repetitions
+  readonly #authenticated: Repetitions
   readonly #allowed: Repetitions
 
   constructor(options: AuditEventsOptions) {
     this.#options = options
     const { write, clock } = options
-    this.#strangers = new Repetitions(write, clock, STRANGERS)
-    this.#named = new Repetitions(write, clock, NAMED)
-    this.#allowed = new Repetitions(write, clock, ALLOWED)
+    this.#anonymous = new Repetitions(write, clock, ANONYMOUS_LIMITS)
+    this.#authenticated = new Repetitions(write, clock, AUTHENTICATED_LIMITS)
+    this.#allowed = new Repetitions(write, clock, ALLOWED_LIMITS)
   }
 
   decided({ session, operation, type, name, decision }: Judgement): void {
@@ -102,12 +109,12 @@ export class AuditEvents implements AccessProbe {
       id: {}
     }
     if (isAllowed) this.#allowed.note('access', 'allowed', occurrence)
-    else this.#of(principal).note('access', 'denied', occurrence)
+    else this.#aggregatorFor(principal).note('access', 'denied', occurrence)
   }
 
   authenticationFailed({ listener, host, connectionId, mechanism, user, isUser, reason }: FailedAuthentication): void {
     const name = user === null ? null : clientText(user)
-    this.#strangers.note('authentication_failed', 'denied', {
+    this.#anonymous.note('authentication_failed', 'denied', {
       common: { listener, client_host: host, mechanism, reason: clientText(reason) },
       own: name === null ? {} : { user: name },
       id: { connection_id: connectionId },
@@ -116,12 +123,12 @@ export class AuditEvents implements AccessProbe {
   }
 
   /** Wraps `log` so that connections which are closed before they authenticate are audited too. */
-  doors(log: ConnectionLog): ConnectionLog {
+  withConnectionAudit(log: ConnectionLog): ConnectionLog {
     return {
       ...log,
       closed: (session, end) => {
         log.closed(session, end)
-        const mechanism = missingProof(session, end)
+        const mechanism = failedMechanism(session, end)
         if (mechanism === null) return
         const { listener, host, connectionId } = session
         const client = { listener, host, connectionId, mechanism, user: null, isUser: false }
@@ -131,23 +138,23 @@ export class AuditEvents implements AccessProbe {
   }
 
   /** Audits a denied admin request. `isUser`: the username exists, even if the password was wrong. */
-  adminRefused({ caller, method, path, status, correlationId }: AdminVisit, isUser: boolean): void {
-    const { client_host, ...who } = caller
-    this.#strangers.note('admin_refused', 'denied', {
+  adminDenied({ caller, method, path, status, correlationId }: AuditedRequest, isUser: boolean): void {
+    const { client_host, ...identity } = caller
+    this.#anonymous.note('admin_refused', 'denied', {
       common: { client_host, status },
-      own: { ...who, method, path },
+      own: { ...identity, method, path },
       id: { correlation_id: correlationId },
       user: isUser ? (caller.user ?? null) : null
     })
   }
 
   /** Audits a change, or a read of sensitive data. `details` must contain no secrets. */
-  adminActed({ caller, method, path, status, correlationId }: AdminVisit, details: AuditFields): void {
-    const { client_host, ...who } = caller
+  adminAction({ caller, method, path, status, correlationId }: AuditedRequest, details: AuditFields): void {
+    const { client_host, ...identity } = caller
     const isDone = status < 400
-    const isNamed = caller.user !== undefined || caller.token !== undefined
-    this.#writerFor(isNamed && isDone)('admin_action', isDone ? 'done' : 'failed', {
-      common: { client_host, ...who },
+    const isAuthenticated = caller.user !== undefined || caller.token !== undefined
+    this.#writerFor(isAuthenticated && isDone)('admin_action', isDone ? 'done' : 'failed', {
+      common: { client_host, ...identity },
       own: { method, path, ...details, status },
       id: { correlation_id: correlationId }
     })
@@ -168,23 +175,23 @@ export class AuditEvents implements AccessProbe {
     const context = { image, isShown: this.#options.isShown }
     const audited = new Map(
       apis.flatMap(({ key, name: api }) => {
-        const words = CHANGES.get(api)
-        return words === undefined ? [] : [[key, { api, words }] as const]
+        const describer = AUDITED_APIS.get(api)
+        return describer === undefined ? [] : [[key, { api, describer }] as const]
       })
     )
-    const begun = new WeakMap<RequestTrack, Begun>()
-    const ended = (track: RequestTrack, answer: object | null): void => {
-      const change = begun.get(track)
-      if (change !== undefined) this.#requestEnded(track, change, answer)
+    const pending = new WeakMap<RequestTrack, PendingChange>()
+    const ended = (track: RequestTrack, response: object | null): void => {
+      const change = pending.get(track)
+      if (change !== undefined) this.#requestEnded(track, change, response)
     }
     return {
       ...SILENT_REQUEST_PROBE,
       started(track, request) {
         const known = audited.get(track.apiKey)
         if (known === undefined) return
-        const wishes = first(known.words.wishes(request, context))
-        const isTrial = 'validateOnly' in request && request.validateOnly === true
-        begun.set(track, { ...known, what: textsIn(request, nameOf), wishes, isTrial })
+        const requested = first(known.describer.requested(request, context))
+        const isValidateOnly = 'validateOnly' in request && request.validateOnly === true
+        pending.set(track, { ...known, what: textsIn(request, nameOf), requested, isValidateOnly })
       },
       finished: ended,
       failed: track => ended(track, null)
@@ -193,28 +200,32 @@ export class AuditEvents implements AccessProbe {
 
   /** Writes the pending counts of repeated events. */
   stop(): void {
-    for (const repetitions of [this.#strangers, this.#named, this.#allowed]) repetitions.flush()
+    for (const repetitions of [this.#anonymous, this.#authenticated, this.#allowed]) repetitions.flush()
   }
 
   /** Writes several lines for a long request, so that a client cannot hide one change among many. */
-  #requestEnded(track: RequestTrack, { api, words, what, wishes, isTrial }: Begun, answer: object | null): void {
+  #requestEnded(
+    track: RequestTrack,
+    { api, describer, what, requested, isValidateOnly }: PendingChange,
+    response: object | null
+  ): void {
     const { session, clientId, correlationId } = track
     const { principal, host, connectionId } = session
-    const errors = answer === null ? ['UNKNOWN_SERVER_ERROR'] : textsIn(answer, errorOf)
-    const verdicts = new Map(answer === null ? [] : first(words.verdicts(answer), 2 * OBJECTS_MAX))
-    const results = answer === null ? [] : first(words.results(answer))
-    const ofAll = answer !== null && 'errorCode' in answer ? Number(answer.errorCode) : 0
-    const wished = wishes.map(([key, text]) => refusedText(text, verdicts.get(key) ?? ofAll))
-    const changes = [...wished, ...results].map(text => clientText(text, TEXT_LENGTH_MAX))
+    const errors = response === null ? ['UNKNOWN_SERVER_ERROR'] : textsIn(response, errorOf)
+    const errorCodes = new Map(response === null ? [] : first(describer.errorCodes(response), 2 * OBJECTS_MAX))
+    const results = response === null ? [] : first(describer.results(response))
+    const topLevelError = response !== null && 'errorCode' in response ? Number(response.errorCode) : 0
+    const descriptions = requested.map(([key, text]) => withErrorName(text, errorCodes.get(key) ?? topLevelError))
+    const changes = [...descriptions, ...results].map(text => clientText(text, TEXT_LENGTH_MAX))
     const more = {
-      ...(isTrial && { validate_only: true }),
-      ...(Math.max(wishes.length, results.length) === OBJECTS_MAX && { incomplete: true })
+      ...(isValidateOnly && { validate_only: true }),
+      ...(Math.max(requested.length, results.length) === OBJECTS_MAX && { incomplete: true })
     }
     const isDone = errors.length === 0
     // If the whole request was rejected, the first line is enough.
-    const isWhole = !isDone && answer !== null && ![...verdicts.values()].includes(0)
-    const end = isWhole ? 1 : changes.length
-    const write = this.#writerFor(principal !== ANONYMOUS && !isWhole && !isTrial)
+    const isWhollyRejected = !isDone && response !== null && ![...errorCodes.values()].includes(0)
+    const end = isWhollyRejected ? 1 : changes.length
+    const write = this.#writerFor(principal !== ANONYMOUS && !isWhollyRejected && !isValidateOnly)
     for (let from = 0; from === 0 || from < end; from += TEXTS_MAX) {
       write('change', isDone ? 'done' : 'refused', {
         common: { api, principal: clientText(principal), host, client_id: clientText(clientId) },
@@ -227,18 +238,18 @@ export class AuditEvents implements AccessProbe {
   /**
    * Every change by an authenticated principal is written. Other events are aggregated, since clients can flood them.
    */
-  #writerFor(isToldEachTime: boolean): Repetitions['note'] {
-    if (!isToldEachTime) return this.#named.note.bind(this.#named)
+  #writerFor(isAlwaysWritten: boolean): Repetitions['note'] {
+    if (!isAlwaysWritten) return this.#authenticated.note.bind(this.#authenticated)
     return (event, outcome, { common, own, id }) => this.#options.write(event, outcome, { ...common, ...own, ...id })
   }
 
-  #of(principal: string): Repetitions {
-    return principal === ANONYMOUS ? this.#strangers : this.#named
+  #aggregatorFor(principal: string): Repetitions {
+    return principal === ANONYMOUS ? this.#anonymous : this.#authenticated
   }
 }
 
 /** The mechanism with which the client failed to authenticate. Null if the connection closed for another reason. */
-function missingProof({ authentication = null }: Session, { reason, detail }: ConnectionEnd): string | null {
+function failedMechanism({ authentication = null }: Session, { reason, detail }: ConnectionEnd): string | null {
   if (reason === 'tls') return isAboutClient(detail) ? 'TLS' : null
   // If the client had chosen a mechanism, its failure has already been audited.
   const hasNotTried = authentication?.isPending === true && authentication.mechanism === null
@@ -254,7 +265,7 @@ function first<T>(all: Iterable<T>, countMax = OBJECTS_MAX): readonly T[] {
 }
 
 function nameOf(key: string, value: unknown): string | null {
-  return typeof value === 'string' && NAMES.test(key) ? clientText(value) : null
+  return typeof value === 'string' && NAME_FIELDS.test(key) ? clientText(value) : null
 }
 
 function errorOf(key: string, value: unknown): string | null {

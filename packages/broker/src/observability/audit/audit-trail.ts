@@ -8,7 +8,7 @@ import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
 import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import type { Telemetry } from '../telemetry.ts'
-import { bothProbes } from '../watch-requests.ts'
+import { combineProbes } from '../watch-requests.ts'
 import { AuditEvents } from './audit-events.ts'
 
 export interface AuditTrailOptions extends Telemetry {
@@ -35,8 +35,8 @@ export class AuditTrail {
   }
 
   /** Combines the request probe with the audit log's. */
-  watching(probe: RequestProbe, ...known: Parameters<AuditEvents['requests']>): RequestProbe {
-    return this.events === null ? probe : bothProbes(probe, this.events.requests(...known))
+  withRequestAudit(probe: RequestProbe, ...known: Parameters<AuditEvents['requests']>): RequestProbe {
+    return this.events === null ? probe : combineProbes(probe, this.events.requests(...known))
   }
 
   /** Throws DiskError: a broker does not start without its configured audit log. */

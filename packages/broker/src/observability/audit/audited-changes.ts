@@ -65,28 +65,28 @@ export interface ChangeContext {
 }
 
 /** One change in a request. The key, a name or an index, identifies its result in the response. */
-export type Wish = readonly [key: string | number, text: string]
+export type RequestedChange = readonly [key: string | number, text: string]
 
 /** The response's error code for one requested change. */
-export type Verdict = readonly [key: string | number, errorCode: number]
+export type ChangeResult = readonly [key: string | number, errorCode: number]
 
-export interface ChangeWords {
-  wishes(request: object, context: ChangeContext): Iterable<Wish>
+export interface ChangeDescriber {
+  requested(request: object, context: ChangeContext): Iterable<RequestedChange>
   /** Empty for APIs whose response has only a top-level error code. */
-  verdicts(answer: object): Iterable<Verdict>
+  errorCodes(response: object): Iterable<ChangeResult>
   /** Effects that only the response shows, such as the ACLs that a filter has deleted. */
-  results(answer: object): Iterable<string>
+  results(response: object): Iterable<string>
 }
 
-function words<Request extends object, Answer extends object = object>(
-  wishes: (request: Request, context: ChangeContext) => Iterable<Wish>,
-  verdicts: (answer: Answer) => Iterable<Verdict> = () => [],
-  results: (answer: Answer) => Iterable<string> = () => []
-): ChangeWords {
+function describer<Request extends object, Response extends object = object>(
+  requested: (request: Request, context: ChangeContext) => Iterable<RequestedChange>,
+  errorCodes: (response: Response) => Iterable<ChangeResult> = () => [],
+  results: (response: Response) => Iterable<string> = () => []
+): ChangeDescriber {
   return {
-    wishes: (request, context) => wishes(request as Request, context),
-    verdicts: answer => verdicts(answer as Answer),
-    results: answer => results(answer as Answer)
+    requested: (request, context) => requested(request as Request, context),
+    errorCodes: response => errorCodes(response as Response),
+    results: response => results(response as Response)
   }
 }
 
@@ -95,16 +95,16 @@ interface PartitionError {
   readonly errorCode: number
 }
 
-function* partitionVerdicts(
+function* partitionResults(
   topics: readonly { readonly name: string; readonly partitions: readonly PartitionError[] }[]
-): Iterable<Verdict> {
+): Iterable<ChangeResult> {
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) yield [`${name}-${partitionIndex}`, errorCode]
   }
 }
 
 /** Kafka's config resource types. */
-const CONFIG_OWNERS: ReadonlyMap<number, string> = new Map([
+const CONFIG_RESOURCE_TYPES: ReadonlyMap<number, string> = new Map([
   [2, 'topic'],
   [4, 'broker'],
   [32, 'group']
@@ -117,14 +117,14 @@ interface ConfigChange {
   readonly configOperation?: number
 }
 
-function ownerText({
+function configResourceText({
   resourceType,
   resourceName
 }: {
   readonly resourceType: number
   readonly resourceName: string
 }): string {
-  const type = CONFIG_OWNERS.get(resourceType) ?? `resource of type ${resourceType}`
+  const type = CONFIG_RESOURCE_TYPES.get(resourceType) ?? `resource of type ${resourceType}`
   return resourceName === '' ? `every ${type}` : `${type} ${resourceName}`
 }
 
@@ -134,8 +134,8 @@ function configText({ name, value, configOperation = 0 }: ConfigChange, { isShow
   return `${name}${change}${isShown(name) ? (value ?? 'nothing') : '(hidden)'}`
 }
 
-const configVerdicts = ({ responses }: AlterConfigsResponse): Iterable<Verdict> =>
-  responses.map(response => [ownerText(response), response.errorCode])
+const configResults = ({ responses }: AlterConfigsResponse): Iterable<ChangeResult> =>
+  responses.map(response => [configResourceText(response), response.errorCode])
 
 function entityText(entity: AlterClientQuotasRequest['entries'][number]['entity']): string {
   const parts = entity.map(({ entityType, entityName }) => {
@@ -145,9 +145,9 @@ function entityText(entity: AlterClientQuotasRequest['entries'][number]['entity'
   return parts.join(', ')
 }
 
-type RuleCodes = Omit<CreateAclsRequest['creations'][number], 'resourcePatternType'> & { readonly patternType: number }
+type AclCodes = Omit<CreateAclsRequest['creations'][number], 'resourcePatternType'> & { readonly patternType: number }
 
-function ruleOf(codes: RuleCodes): string {
+function describeAcl(codes: AclCodes): string {
   const { resourceName, principal, host } = codes
   const rule = {
     resourceType: wordOf(RESOURCE_CODES, codes.resourceType),
@@ -164,26 +164,26 @@ function filterText({ principalFilter, resourceNameFilter }: DeleteAclsRequest['
   return `ACLs of ${principalFilter ?? 'all principals'} for ${resource}`
 }
 
-const createAcls = words<CreateAclsRequest, CreateAclsResponse>(
+const createAcls = describer<CreateAclsRequest, CreateAclsResponse>(
   function* ({ creations }) {
     for (const [i, { resourcePatternType: patternType, ...codes }] of creations.entries()) {
-      yield [i, `added: ${ruleOf({ ...codes, patternType })}`]
+      yield [i, `added: ${describeAcl({ ...codes, patternType })}`]
     }
   },
   ({ results }) => results.map(({ errorCode }, i) => [i, errorCode])
 )
 
-const deleteAcls = words<DeleteAclsRequest, DeleteAclsResponse>(
+const deleteAcls = describer<DeleteAclsRequest, DeleteAclsResponse>(
   function* ({ filters }) {
     for (const [i, filter] of filters.entries()) yield [i, `deleted: ${filterText(filter)}`]
   },
   ({ filterResults }) => filterResults.map(({ errorCode }, i) => [i, errorCode]),
   function* ({ filterResults }) {
-    for (const { matchingAcls } of filterResults) for (const rule of matchingAcls) yield `deleted: ${ruleOf(rule)}`
+    for (const { matchingAcls } of filterResults) for (const rule of matchingAcls) yield `deleted: ${describeAcl(rule)}`
   }
 )
 
-const alterUsers = words<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+const alterUsers = describer<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
   function* ({ deletions, upsertions }, { image }) {
     const nameOf = (code: number): string => SCRAM_CODES.get(code) ?? `mechanism ${code}`
     const deleted = new Map<string, number>()
@@ -203,7 +203,7 @@ const alterUsers = words<AlterUserScramCredentialsRequest, AlterUserScramCredent
   ({ results }) => results.map(({ user, errorCode }) => [user, errorCode])
 )
 
-const alterQuotas = words<AlterClientQuotasRequest, AlterClientQuotasResponse>(
+const alterQuotas = describer<AlterClientQuotasRequest, AlterClientQuotasResponse>(
   function* ({ entries }) {
     for (const [i, { entity, ops }] of entries.entries()) {
       const quotas = ops.map(({ key, value, remove }) => (remove ? `${key} deleted` : `${key}=${value}`))
@@ -213,23 +213,25 @@ const alterQuotas = words<AlterClientQuotasRequest, AlterClientQuotasResponse>(
   ({ entries }) => entries.map(({ errorCode }, i) => [i, errorCode])
 )
 
-const incrementalAlterConfigs = words<IncrementalAlterConfigsRequest, AlterConfigsResponse>(function* (
+const incrementalAlterConfigs = describer<IncrementalAlterConfigsRequest, AlterConfigsResponse>(function* (
   { resources },
   context
 ) {
   for (const { configs, ...owner } of resources) {
-    for (const config of configs) yield [ownerText(owner), `${ownerText(owner)}: ${configText(config, context)}`]
+    for (const config of configs)
+      yield [configResourceText(owner), `${configResourceText(owner)}: ${configText(config, context)}`]
   }
-}, configVerdicts)
+}, configResults)
 
-const alterConfigs = words<AlterConfigsRequest, AlterConfigsResponse>(function* ({ resources }, context) {
+const alterConfigs = describer<AlterConfigsRequest, AlterConfigsResponse>(function* ({ resources }, context) {
   for (const { configs, ...owner } of resources) {
-    yield [ownerText(owner), `${ownerText(owner)}: all configuration overrides replaced`]
-    for (const config of configs) yield [ownerText(owner), `${ownerText(owner)}: ${configText(config, context)}`]
+    yield [configResourceText(owner), `${configResourceText(owner)}: all configuration overrides replaced`]
+    for (const config of configs)
+      yield [configResourceText(owner), `${configResourceText(owner)}: ${configText(config, context)}`]
   }
-}, configVerdicts)
+}, configResults)
 
-const createTopics = words<CreateTopicsRequest, CreateTopicsResponse>(
+const createTopics = describer<CreateTopicsRequest, CreateTopicsResponse>(
   function* ({ topics }, context) {
     for (const { name, numPartitions, assignments, configs } of topics) {
       const count = assignments.length > 0 ? assignments.length : numPartitions
@@ -241,7 +243,7 @@ const createTopics = words<CreateTopicsRequest, CreateTopicsResponse>(
   ({ topics }) => topics.map(({ name, errorCode }) => [name, errorCode])
 )
 
-const deleteTopics = words<DeleteTopicsRequest, DeleteTopicsResponse>(
+const deleteTopics = describer<DeleteTopicsRequest, DeleteTopicsResponse>(
   function* ({ topics, topicNames }, { image }) {
     for (const name of topicNames) yield [name, `topic ${name}: deleted`]
     for (const { name, topicId } of topics) {
@@ -250,45 +252,48 @@ const deleteTopics = words<DeleteTopicsRequest, DeleteTopicsResponse>(
     }
   },
   ({ responses }) =>
-    responses.flatMap(({ name, topicId, errorCode }): Verdict[] => [
+    responses.flatMap(({ name, topicId, errorCode }): ChangeResult[] => [
       [name ?? '', errorCode],
       [topicId === ZERO_UUID ? '' : topicId, errorCode]
     ])
 )
 
-const createPartitions = words<CreatePartitionsRequest, CreatePartitionsResponse>(
+const createPartitions = describer<CreatePartitionsRequest, CreatePartitionsResponse>(
   ({ topics }) => topics.map(({ name, count }) => [name, `topic ${name}: ${count} partitions`]),
   ({ results }) => results.map(({ name, errorCode }) => [name, errorCode])
 )
 
-const deleteRecords = words<DeleteRecordsRequest, DeleteRecordsResponse>(
+const deleteRecords = describer<DeleteRecordsRequest, DeleteRecordsResponse>(
   function* ({ topics }) {
     for (const { name, partitions } of topics) {
       for (const { partitionIndex, offset } of partitions) {
-        const place = `${name}-${partitionIndex}`
-        yield [place, `${place}: ${offset < 0 ? 'all records' : `records before offset ${offset}`} deleted`]
-      }
-    }
-  },
-  ({ topics }) => partitionVerdicts(topics)
-)
-
-const reassign = words<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
-  function* ({ topics }) {
-    for (const { name, partitions } of topics) {
-      for (const { partitionIndex, replicas } of partitions) {
-        const place = `${name}-${partitionIndex}`
+        const partitionName = `${name}-${partitionIndex}`
         yield [
-          place,
-          `${place}: ${replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`}`
+          partitionName,
+          `${partitionName}: ${offset < 0 ? 'all records' : `records before offset ${offset}`} deleted`
         ]
       }
     }
   },
-  ({ responses }) => partitionVerdicts(responses)
+  ({ topics }) => partitionResults(topics)
 )
 
-const moveReplicas = words<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
+const reassign = describer<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+  function* ({ topics }) {
+    for (const { name, partitions } of topics) {
+      for (const { partitionIndex, replicas } of partitions) {
+        const partitionName = `${name}-${partitionIndex}`
+        yield [
+          partitionName,
+          `${partitionName}: ${replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`}`
+        ]
+      }
+    }
+  },
+  ({ responses }) => partitionResults(responses)
+)
+
+const moveReplicas = describer<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
   function* ({ dirs }) {
     for (const { path, topics } of dirs) {
       for (const { name, partitions } of topics) {
@@ -296,15 +301,15 @@ const moveReplicas = words<AlterReplicaLogDirsRequest, AlterReplicaLogDirsRespon
       }
     }
   },
-  ({ results }) => partitionVerdicts(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
+  ({ results }) => partitionResults(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
 )
 
-const electLeaders = words<ElectLeadersRequest, ElectLeadersResponse>(
+const electLeaders = describer<ElectLeadersRequest, ElectLeadersResponse>(
   function* ({ electionType, topicPartitions }) {
-    const whom = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
-    if (topicPartitions === null) yield [-1, `every partition: ${whom}`]
+    const election = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
+    if (topicPartitions === null) yield [-1, `every partition: ${election}`]
     for (const { topic, partitions } of topicPartitions ?? []) {
-      for (const index of partitions) yield [`${topic}-${index}`, `${topic}-${index}: ${whom}`]
+      for (const index of partitions) yield [`${topic}-${index}`, `${topic}-${index}: ${election}`]
     }
   },
   function* ({ replicaElectionResults }) {
@@ -314,26 +319,27 @@ const electLeaders = words<ElectLeadersRequest, ElectLeadersResponse>(
   }
 )
 
-const writeMarkers = words<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
+const writeMarkers = describer<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
   function* ({ markers }) {
     for (const { producerId, transactionResult, topics } of markers) {
       const end = transactionResult ? 'committed' : 'aborted'
       for (const { name, partitionIndexes } of topics) {
         for (const index of partitionIndexes) {
-          const place = `${name}-${index}`
-          yield [`${producerId} ${place}`, `${place}: transaction of producer ${producerId} ${end}`]
+          const partitionName = `${name}-${index}`
+          yield [`${producerId} ${partitionName}`, `${partitionName}: transaction of producer ${producerId} ${end}`]
         }
       }
     }
   },
   function* ({ markers }) {
     for (const { producerId, topics } of markers) {
-      for (const [place, errorCode] of partitionVerdicts(topics)) yield [`${producerId} ${place}`, errorCode]
+      for (const [partitionName, errorCode] of partitionResults(topics))
+        yield [`${producerId} ${partitionName}`, errorCode]
     }
   }
 )
 
-const deleteOffsets = words<OffsetDeleteRequest, OffsetDeleteResponse>(
+const deleteOffsets = describer<OffsetDeleteRequest, OffsetDeleteResponse>(
   function* ({ groupId, topics }) {
     for (const { name, partitions } of topics) {
       for (const { partitionIndex: index } of partitions) {
@@ -341,41 +347,41 @@ const deleteOffsets = words<OffsetDeleteRequest, OffsetDeleteResponse>(
       }
     }
   },
-  ({ topics }) => partitionVerdicts(topics)
+  ({ topics }) => partitionResults(topics)
 )
 
-const alterShareOffsets = words<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
+const alterShareOffsets = describer<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
   function* ({ groupId, topics }) {
     for (const { topicName, partitions } of topics) {
       for (const { partitionIndex, startOffset } of partitions) {
-        const place = `${topicName}-${partitionIndex}`
-        yield [place, `share group ${groupId}: start offset of ${place} set to ${startOffset}`]
+        const partitionName = `${topicName}-${partitionIndex}`
+        yield [partitionName, `share group ${groupId}: start offset of ${partitionName} set to ${startOffset}`]
       }
     }
   },
-  ({ responses }) => partitionVerdicts(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
+  ({ responses }) => partitionResults(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
 )
 
-const deleteShareOffsets = words<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
+const deleteShareOffsets = describer<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
   ({ groupId, topics }) =>
     topics.map(({ topicName }) => [topicName, `share group ${groupId}: offsets of ${topicName} deleted`]),
   ({ responses }) => responses.map(({ topicName, errorCode }) => [topicName, errorCode])
 )
 
-const deleteGroups = words<DeleteGroupsRequest, DeleteGroupsResponse>(
+const deleteGroups = describer<DeleteGroupsRequest, DeleteGroupsResponse>(
   ({ groupsNames }) => groupsNames.map(name => [name, `group ${name}: deleted`]),
   ({ results }) => results.map(({ groupId, errorCode }) => [groupId, errorCode])
 )
 
-const updateFeatures = words<UpdateFeaturesRequest>(({ featureUpdates }) =>
+const updateFeatures = describer<UpdateFeaturesRequest>(({ featureUpdates }) =>
   featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
 )
 
-const voter = (what: string): ChangeWords =>
-  words<AddRaftVoterRequest | RemoveRaftVoterRequest>(({ voterId }) => [[voterId, `broker ${voterId}: ${what}`]])
+const voter = (what: string): ChangeDescriber =>
+  describer<AddRaftVoterRequest | RemoveRaftVoterRequest>(({ voterId }) => [[voterId, `broker ${voterId}: ${what}`]])
 
 /** The audited APIs, by name. Rejected requests are audited too. */
-export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
+export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   ['CreateTopics', createTopics],
   ['DeleteTopics', deleteTopics],
   ['DeleteRecords', deleteRecords],
@@ -397,21 +403,24 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['AlterReplicaLogDirs', moveReplicas],
   [
     'UnregisterBroker',
-    words<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]])
+    describer<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]])
   ],
   ['AddRaftVoter', voter('added as a voter')],
   ['RemoveRaftVoter', voter('removed as a voter')],
   // ExportMetadata changes nothing, but discloses credentials.
   [
     'ExportMetadata',
-    words<ExportMetadataRequest>(({ includeRecords }) => [
+    describer<ExportMetadataRequest>(({ includeRecords }) => [
       [0, includeRecords ? 'backup: all metadata, with secrets' : 'backup: topics and leaders']
     ])
   ],
-  ['HoldCommits', words<HoldCommitsRequest>(({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])]
+  [
+    'HoldCommits',
+    describer<HoldCommitsRequest>(({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])
+  ]
 ])
 
 /** Appends the error name to the description of a rejected change. */
-export function refusedText(text: string, errorCode: number): string {
+export function withErrorName(text: string, errorCode: number): string {
   return errorCode === 0 ? text : `${text}: rejected, ${errorByCode(errorCode).name}`
 }

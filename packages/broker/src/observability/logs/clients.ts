@@ -10,13 +10,13 @@ import { clientText, type Log, type LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
 /** A request whose response has been sent, or that gets no response. */
-export interface RequestStory {
+export interface CompletedRequest {
   readonly apiName: string
   readonly track: RequestTrack
   readonly subject: Pick<RequestSubject, 'topic' | 'partition' | 'groupId'>
   readonly phases: readonly PhaseSpan[]
   /** The request's latency without intentional waits, such as long polls and rebalances. */
-  readonly ownMs: number
+  readonly activeMs: number
   /** The Kafka error name, or null on success. */
   readonly error: string | null
   /** Null if no trace was exported for the request. */
@@ -24,7 +24,7 @@ export interface RequestStory {
 }
 
 /** Transient errors that clients retry and that every restart causes. They are logged as warnings. */
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'COORDINATOR_NOT_AVAILABLE',
   'REQUEST_TIMED_OUT',
   'NOT_ENOUGH_REPLICAS',
@@ -39,7 +39,7 @@ export class RequestLines {
   readonly #repeated: RepeatedLines
 
   /** The client software whose trailing bytes have already been logged. */
-  readonly #surplusOf = new Set<string>()
+  readonly #loggedSoftware = new Set<string>()
 
   constructor(log: Log, repeated: RepeatedLines) {
     this.#log = log
@@ -47,36 +47,36 @@ export class RequestLines {
   }
 
   /** Whether every request is logged. */
-  get wantsAll(): boolean {
+  get logsEveryRequest(): boolean {
     return this.#log.isEnabled('debug')
   }
 
-  all(story: RequestStory): void {
-    this.#log.debug('request', { event: 'request', ...fieldsOf(story) })
+  all(completed: CompletedRequest): void {
+    this.#log.debug('request', { event: 'request', ...fieldsOf(completed) })
   }
 
   /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
   surplus({ api, byteCount, software }: Surplus): void {
     const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
-    if (this.#surplusOf.has(name) || this.#surplusOf.size === SOFTWARE_MAX) return
-    this.#surplusOf.add(name)
+    if (this.#loggedSoftware.has(name) || this.#loggedSoftware.size === SOFTWARE_MAX) return
+    this.#loggedSoftware.add(name)
     const fields = { event: 'surplus_bytes', client_software: name, api, bytes: byteCount }
     this.#log.info('a client sends trailing bytes after its requests; they are ignored', fields)
   }
 
-  slow(story: RequestStory): void {
-    const fields = { event: 'slow_request', ...fieldsOf(story) }
+  slow(completed: CompletedRequest): void {
+    const fields = { event: 'slow_request', ...fieldsOf(completed) }
     this.#repeated.write('slow', { log: this.#log, level: 'warn', message: 'slow request', fields })
   }
 
-  failed(story: RequestStory): void {
-    const level: LogLevel = PASSING.has(story.error ?? '') ? 'warn' : 'error'
-    const fields = { event: 'request_failed', ...fieldsOf(story) }
+  failed(completed: CompletedRequest): void {
+    const level: LogLevel = TRANSIENT_ERRORS.has(completed.error ?? '') ? 'warn' : 'error'
+    const fields = { event: 'request_failed', ...fieldsOf(completed) }
     this.#repeated.write('failed', { log: this.#log, level, message: 'a request failed with a server error', fields })
   }
 }
 
-function fieldsOf({ apiName, track, subject, phases, ownMs, error, traceId }: RequestStory) {
+function fieldsOf({ apiName, track, subject, phases, activeMs, error, traceId }: CompletedRequest) {
   const { topic, partition, groupId } = subject
   const took = Object.fromEntries(phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, rounded(endMs - startMs)]))
   return {
@@ -89,7 +89,7 @@ function fieldsOf({ apiName, track, subject, phases, ownMs, error, traceId }: Re
     ...(partition < 0 ? {} : { partition }),
     ...(groupId === null ? {} : { group: clientText(groupId) }),
     ...(error === null ? {} : { error }),
-    duration_ms: rounded(ownMs),
+    duration_ms: rounded(activeMs),
     request_bytes: track.requestBytes,
     response_bytes: track.responseBytes,
     ...took,
@@ -109,10 +109,15 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
       // Disconnects by the client are routine.
       if (end.detail === CLOSED_BY_PEER) {
         if (log.isEnabled('debug'))
-          log.debug('client disconnected', { event: 'client_disconnected', ...whoOf(session, end) })
+          log.debug('client disconnected', { event: 'client_disconnected', ...clientFields(session, end) })
         return
       }
-      const fields = { event: 'connection_closed', ...whoOf(session, end), ...requestFields(session, end), listener }
+      const fields = {
+        event: 'connection_closed',
+        ...clientFields(session, end),
+        ...requestFields(session, end),
+        listener
+      }
       const line = { log, level: 'info', message: 'connection closed by the broker', fields } as const
       // A client whose TLS handshake fails keeps reconnecting.
       if (end.reason === 'tls') repeated.remind(`close-tls ${session.host} ${end.detail}`, line)
@@ -130,11 +135,11 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
   }
 }
 
-function whoOf({ connectionId, host, software }: Session, { detail }: ConnectionEnd) {
-  const who = { connection_id: connectionId, client_host: host, reason: detail }
-  if (software === null) return who
+function clientFields({ connectionId, host, software }: Session, { detail }: ConnectionEnd) {
+  const client = { connection_id: connectionId, client_host: host, reason: detail }
+  if (software === null) return client
   const { name, version } = software
-  return { ...who, client_software: clientText(`${name} ${version}`) }
+  return { ...client, client_software: clientText(`${name} ${version}`) }
 }
 
 function requestFields({ connectionId }: Session, { request }: ConnectionEnd) {

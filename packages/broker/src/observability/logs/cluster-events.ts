@@ -196,7 +196,7 @@ function isLive({ isFenced, isStopping }: RegisteredBroker): boolean {
 }
 
 /** The previous state of a topic, for detecting changes. */
-interface Seen {
+interface TopicState {
   readonly id: string
   readonly partitions: number
   readonly configs: ReadonlyMap<string, string>
@@ -205,22 +205,22 @@ interface Seen {
 /** Logs created, deleted and changed topics. No rate limit is needed, as each line costs a durable metadata record. */
 export class TopicLines {
   readonly #log: Log
-  readonly #seen = new Map<string, Seen>()
+  readonly #previous = new Map<string, TopicState>()
 
   /** Topics that already exist in `image` are not logged. */
   constructor(log: Log, image: MetadataImage) {
     this.#log = log
-    for (const topic of image.topics()) this.#seen.set(topic.name, seenOf(topic))
+    for (const topic of image.topics()) this.#previous.set(topic.name, stateOf(topic))
   }
 
   /** Called after each metadata change, with the names of the topics that it affected. */
   changed(names: Iterable<string>, image: MetadataImage): void {
-    for (const name of names) this.#changed(name, this.#seen.get(name), image.topicByName(name))
+    for (const name of names) this.#changed(name, this.#previous.get(name), image.topicByName(name))
   }
 
-  #changed(name: string, before: Seen | undefined, topic: TopicImage | undefined): void {
-    if (topic === undefined) this.#seen.delete(name)
-    else this.#seen.set(name, seenOf(topic))
+  #changed(name: string, before: TopicState | undefined, topic: TopicImage | undefined): void {
+    if (topic === undefined) this.#previous.delete(name)
+    else this.#previous.set(name, stateOf(topic))
     // One metadata change can delete a topic and recreate it.
     const isSame = before?.id === topic?.id
     if (before !== undefined && !isSame) {
@@ -244,7 +244,7 @@ export class TopicLines {
   }
 }
 
-function seenOf({ id, partitions, configs }: TopicImage): Seen {
+function stateOf({ id, partitions, configs }: TopicImage): TopicState {
   return { id, partitions: partitions.length, configs }
 }
 

@@ -182,7 +182,7 @@ const HIDDEN: ReadonlySet<string> = new Set([
   'node_version'
 ])
 /** This event is omitted, because the process prints the cause of a failed start when it exits. */
-const SAID_AT_THE_END = 'broker_not_started'
+const START_FAILURE_EVENT = 'broker_not_started'
 
 const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31, fatal: 31 }
 const DIM = 2
@@ -199,7 +199,7 @@ interface LoggedError {
 /** Returns the line with a trailing newline, or '' for an omitted event. */
 export function textLine(json: string, isColoured: boolean): string {
   const line = JSON.parse(json) as Readonly<Record<string, unknown>>
-  if (line['event'] === SAID_AT_THE_END) return ''
+  if (line['event'] === START_FAILURE_EVENT) return ''
   const paint = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
   const level = String(line['level'])
   const fields = Object.entries(line)

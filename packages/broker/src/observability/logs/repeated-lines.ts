@@ -24,7 +24,7 @@ export class RepeatedLines {
   readonly #onSuppressed: () => void
   readonly #remindersMax: number
   /** This map stays small, because the first word of a key never comes from a client. */
-  readonly #sites = new Map<string, Site>()
+  readonly #sites = new Map<string, CallSite>()
   readonly #reminders = new Map<string, Reminder>()
 
   constructor(clock: Clock, onSuppressed: () => void = () => {}, remindersMax = REMINDERS_MAX) {
@@ -67,11 +67,11 @@ export class RepeatedLines {
     for (const site of this.#sites.values()) site.flush()
   }
 
-  #siteOf(key: string): Site {
+  #siteOf(key: string): CallSite {
     const name = key.split(' ', 1)[0] ?? key
     const known = this.#sites.get(name)
     if (known !== undefined) return known
-    const site = new Site(this.#clock, this.#onSuppressed)
+    const site = new CallSite(this.#clock, this.#onSuppressed)
     this.#sites.set(name, site)
     return site
   }
@@ -91,7 +91,7 @@ interface Reminder {
   suppressed: number
 }
 
-class Site {
+class CallSite {
   readonly #clock: Clock
   readonly #onSuppressed: () => void
   #secondMs = Number.NEGATIVE_INFINITY

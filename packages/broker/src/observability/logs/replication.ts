@@ -8,7 +8,7 @@ import type { ReplicationEvents } from '../../replica/replication/replication.ts
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
-const SAME_AUTHORITY = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
+const SAME_CA_HINT = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
 const RESYNCED =
   'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
 const COPY_RESTARTED =
@@ -20,7 +20,7 @@ const COPY_RESTARTED =
 export function peerLines(log: Log, repeated: RepeatedLines) {
   return (peer: string, error: NodeJS.ErrnoException): void => {
     const why = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it does not use TLS' : error.message
-    const message = `cannot connect to the broker at ${peer}: ${why}; ${SAME_AUTHORITY}`
+    const message = `cannot connect to the broker at ${peer}: ${why}; ${SAME_CA_HINT}`
     const fields = { event: 'peer_refused', peer, ...(error.code !== undefined && { code: error.code }) }
     repeated.remind(`peers ${peer} ${error.code}`, { log, level: 'warn', message, fields })
   }
@@ -46,58 +46,72 @@ export function violationLines(log: Log, repeated: RepeatedLines) {
 
 /** Logs truncations, resyncs and corruption of this broker's replicas. */
 export function replicationLines(log: Log, repeated: RepeatedLines): ReplicationEvents {
-  const about = ({ topic, index: partition }: Replica) => ({ topic, partition })
+  const partitionFields = ({ topic, index: partition }: Replica) => ({ topic, partition })
   return {
     truncated(replica, fromOffset, toOffset) {
-      const fields = { event: 'replica_truncated', ...about(replica), from_offset: fromOffset, to_offset: toOffset }
+      const fields = {
+        event: 'replica_truncated',
+        ...partitionFields(replica),
+        from_offset: fromOffset,
+        to_offset: toOffset
+      }
       const message = 'the follower truncated records that the leader does not have'
       repeated.write('truncated', { log, level: 'info', message, fields })
     },
     resynced(replica, logEndOffset) {
-      const fields = { event: 'replica_resynced', ...about(replica), log_end_offset: logEndOffset }
+      const fields = { event: 'replica_resynced', ...partitionFields(replica), log_end_offset: logEndOffset }
       const [key, message] = replica.isBelowPurgedOffset ? ['copy restarted', COPY_RESTARTED] : ['resynced', RESYNCED]
       repeated.write(key, { log, level: 'warn', message, fields })
     },
     saved(replica, fromOffset, directory) {
-      const fields = { event: 'records_quarantined', ...about(replica), from_offset: fromOffset, directory }
+      const fields = { event: 'records_quarantined', ...partitionFields(replica), from_offset: fromOffset, directory }
       const message =
         'after an unclean election the follower truncates records that may have been acknowledged, and has saved a copy: delete the directory when you no longer need it'
       log.warn(message, fields)
     },
     notSaved(replica, error) {
-      const fields = { event: 'records_not_quarantined', ...about(replica), err: error }
+      const fields = { event: 'records_not_quarantined', ...partitionFields(replica), err: error }
       const message =
         "after an unclean election the follower cannot save the records that it must truncate, and does not catch up: free disk space, or stop the broker and move this partition's directory away"
       repeated.remind(`not saved ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
     yielded(replica, reason) {
-      const fields = { event: 'leadership_yielded', ...about(replica), reason }
+      const fields = { event: 'leadership_yielded', ...partitionFields(replica), reason }
       const message = 'the leader cannot serve a partition, and asks the controller to elect another replica'
       repeated.write('yielded', { log, level: 'warn', message, fields })
     },
     contradicted(replica, offset) {
-      const fields = { event: 'replica_contradicted', ...about(replica), offset, high_watermark: replica.highWatermark }
+      const fields = {
+        event: 'replica_contradicted',
+        ...partitionFields(replica),
+        offset,
+        high_watermark: replica.highWatermark
+      }
       log.error('the leader lacks committed records: this follower keeps them and stops fetching', fields)
     },
     refused(replica, error) {
-      const fields = { event: 'replica_refused', ...about(replica), err: error }
+      const fields = { event: 'replica_refused', ...partitionFields(replica), err: error }
       const message = 'the leader sent corrupt records: check its disk'
       repeated.remind(`refused ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
     unreadable(replica, error) {
-      const fields = { event: 'read_failed', ...about(replica), err: error }
+      const fields = { event: 'read_failed', ...partitionFields(replica), err: error }
       const message = "the leader cannot read its log for a follower's fetch"
       repeated.remind(`unreadable ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
-    damaged(replica, isBackedUp) {
-      const fields = { event: 'replica_damaged', ...about(replica), ...(replica.damage && { err: replica.damage }) }
-      const wayOut = isBackedUp
+    damaged(replica, hasOtherIsrMember) {
+      const fields = {
+        event: 'replica_damaged',
+        ...partitionFields(replica),
+        ...(replica.damage && { err: replica.damage })
+      }
+      const remedy = hasOtherIsrMember
         ? 'its files are quarantined and it resyncs from another replica; check the disk'
         : 'no other replica is in the ISR, so it is left unchanged; check the disk and start any stopped replica'
-      // Also if `isBackedUp`: the other ISR member may be corrupt too, and leave the ISR first.
+      // Also if `hasOtherIsrMember`: the other ISR member may be corrupt too, and leave the ISR first.
       const lastResort =
         'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
-      log.error(`a replica is corrupt: ${wayOut}. ${lastResort}`, fields)
+      log.error(`a replica is corrupt: ${remedy}. ${lastResort}`, fields)
     }
   }
 }

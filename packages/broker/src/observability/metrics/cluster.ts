@@ -8,7 +8,7 @@ import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../
 import type { Log } from '../logs/log.ts'
 
 /** The `group` label: the metadata quorum is the only Raft group. */
-const GROUP = 'metadata'
+const RAFT_GROUP = 'metadata'
 const STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
 
 const ELECTIONS: readonly ElectionType[] = ['clean', 'unclean', 'preferred', 'controlled_shutdown', 'full_disk']
@@ -37,13 +37,13 @@ const EVENTS: readonly ControllerEvent[] = [
 /** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
 export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
   const { cells } = metrics
-  const [commit, apply] = [cells.raftCommit.child(GROUP), cells.raftApply.child(GROUP)]
+  const [commit, apply] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
   const proposals = {
-    committed: cells.raftProposals.child(GROUP, 'committed'),
-    failed: cells.raftProposals.child(GROUP, 'failed')
+    committed: cells.raftProposals.child(RAFT_GROUP, 'committed'),
+    failed: cells.raftProposals.child(RAFT_GROUP, 'failed')
   }
   for (const type of ELECTIONS) cells.leaderElections.child(type)
-  metrics.beforeRender(() => showQuorum(metrics, view))
+  metrics.beforeRender(() => collectQuorum(metrics, view))
   const events = Object.fromEntries(
     EVENTS.map(event => [
       event,
@@ -75,14 +75,14 @@ export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'clu
 
 /** Reports the elections and snapshots of the metadata quorum. */
 export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
-  const elections = cells.raftElections.child(GROUP, 'won')
-  for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(GROUP, op)
+  const elections = cells.raftElections.child(RAFT_GROUP, 'won')
+  for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(RAFT_GROUP, op)
   return {
     elected: () => elections.add(1),
-    defeated: how => cells.raftElections.child(GROUP, how).add(1),
+    defeated: how => cells.raftElections.child(RAFT_GROUP, how).add(1),
     leaderChanged(leaderlessMs, { nodeId, term }) {
-      cells.raftLeaderChanges.child(GROUP).add(1)
-      cells.raftElectionDuration.child(GROUP).observe(leaderlessMs / 1000)
+      cells.raftLeaderChanges.child(RAFT_GROUP).add(1)
+      cells.raftElectionDuration.child(RAFT_GROUP).observe(leaderlessMs / 1000)
       const fields = { event: 'controller_elected', node_id: nodeId, term, leaderless_ms: Math.round(leaderlessMs) }
       log.info(`broker ${nodeId} was elected as the active controller`, fields)
     },
@@ -96,9 +96,9 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
       log.info('the metadata quorum has an active controller again', fields)
     },
     snapshot(op, durationMs, bytes) {
-      cells.raftSnapshots.child(GROUP, op).add(1)
-      cells.raftSnapshotDuration.child(GROUP, op).observe(durationMs / 1000)
-      cells.raftSnapshotSize.child(GROUP, op).set(bytes)
+      cells.raftSnapshots.child(RAFT_GROUP, op).add(1)
+      cells.raftSnapshotDuration.child(RAFT_GROUP, op).observe(durationMs / 1000)
+      cells.raftSnapshotSize.child(RAFT_GROUP, op).set(bytes)
     },
     snapshotFailed(error) {
       const message = 'not enough disk space for a metadata snapshot: the metadata log grows until space is freed'
@@ -109,7 +109,7 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
 
 /** The metadata log reports to the Raft metrics as well as to those of all logs. */
 export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
-  const [append, fsync] = [cells.raftAppend.child(GROUP), cells.raftFsync.child(GROUP)]
+  const [append, fsync] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
   return {
     ...probe,
     appended(records, bytes, durationMs) {
@@ -123,7 +123,7 @@ export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogP
   }
 }
 
-function showQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): void {
+function collectQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): void {
   const { brokers, controllerId, commitIndex } = view.cluster()
   const { state, voters, votersReachable, lastIndex, appliedIndex, entries, sizeBytes, pending, lagMs } = view.quorum()
   const fenced = brokers.filter(({ isFenced }) => isFenced).length
@@ -132,23 +132,23 @@ function showQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster' |
   cells.metadataOffset.set(appliedIndex)
   cells.metadataLagRecords.set(Math.max(0, commitIndex - appliedIndex))
   cells.metadataLagSeconds.set(lagMs / 1000)
-  for (const each of STATES) cells.raftState.child(GROUP, each).set(each === state ? 1 : 0)
-  cells.raftLeaderId.child(GROUP).set(controllerId)
-  cells.raftVoters.child(GROUP).set(voters)
-  cells.raftVotersReachable.child(GROUP).set(votersReachable)
-  cells.raftLastIndex.child(GROUP).set(lastIndex)
-  cells.raftAppliedIndex.child(GROUP).set(appliedIndex)
-  cells.raftUncommitted.child(GROUP).set(Math.max(0, lastIndex - commitIndex))
-  cells.raftUnapplied.child(GROUP).set(Math.max(0, commitIndex - appliedIndex))
-  cells.raftLogEntries.child(GROUP).set(entries)
-  cells.raftLogSize.child(GROUP).set(sizeBytes)
-  cells.raftProposalsPending.child(GROUP).set(pending)
+  for (const each of STATES) cells.raftState.child(RAFT_GROUP, each).set(each === state ? 1 : 0)
+  cells.raftLeaderId.child(RAFT_GROUP).set(controllerId)
+  cells.raftVoters.child(RAFT_GROUP).set(voters)
+  cells.raftVotersReachable.child(RAFT_GROUP).set(votersReachable)
+  cells.raftLastIndex.child(RAFT_GROUP).set(lastIndex)
+  cells.raftAppliedIndex.child(RAFT_GROUP).set(appliedIndex)
+  cells.raftUncommitted.child(RAFT_GROUP).set(Math.max(0, lastIndex - commitIndex))
+  cells.raftUnapplied.child(RAFT_GROUP).set(Math.max(0, commitIndex - appliedIndex))
+  cells.raftLogEntries.child(RAFT_GROUP).set(entries)
+  cells.raftLogSize.child(RAFT_GROUP).set(sizeBytes)
+  cells.raftProposalsPending.child(RAFT_GROUP).set(pending)
 }
 
 /** Reports replication and Raft traffic. `state` is read before each scrape. */
 export function bindReplication(metrics: BrokerMetrics, state: () => ReplicationState): ReplicationProbe {
   const { cells } = metrics
-  metrics.beforeRender(() => showPeers(metrics, state()))
+  metrics.beforeRender(() => collectPeers(metrics, state()))
   return {
     replicated: latencyMs => cells.replicationLatency.observe(latencyMs / 1000),
     isrShrunk: () => cells.isrShrinks.add(1),
@@ -171,21 +171,21 @@ export function bindReplication(metrics: BrokerMetrics, state: () => Replication
         cells.scrubOverdue.set(overdueMs / 1000)
       }
     },
-    quorum: bindTraffic(metrics)
+    quorum: bindRaftTraffic(metrics)
   }
 }
 
-function bindTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
+function bindRaftTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
   return {
     peerResponded: (peer, roundTripMs) =>
-      cells.raftPeerRoundTrip.child(GROUP, String(peer)).observe(roundTripMs / 1000),
-    peerSilent: peer => cells.raftHeartbeatFailures.child(GROUP, String(peer)).add(1),
-    message: (type, direction) => cells.raftMessages.child(GROUP, type, direction).add(1)
+      cells.raftPeerRoundTrip.child(RAFT_GROUP, String(peer)).observe(roundTripMs / 1000),
+    peerSilent: peer => cells.raftHeartbeatFailures.child(RAFT_GROUP, String(peer)).add(1),
+    message: (type, direction) => cells.raftMessages.child(RAFT_GROUP, type, direction).add(1)
   }
 }
 
 /** Rebuilds the per-peer gauges, so that a removed broker does not keep its last lag. */
-function showPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: ReplicationState): void {
+function collectPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: ReplicationState): void {
   const { replicaMaxLagMessages, replicaMaxLagSeconds, raftPeerLag, raftPeerContact } = cells
   for (const family of [replicaMaxLagMessages, replicaMaxLagSeconds]) family.clear()
   for (const family of [raftPeerLag, raftPeerContact]) family.clear()
@@ -194,8 +194,8 @@ function showPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: Re
     replicaMaxLagSeconds.child(String(peer)).set(lagMs / 1000)
   }
   for (const { peer, lagEntries, sinceContactMs } of members) {
-    raftPeerLag.child(GROUP, String(peer)).set(lagEntries)
-    if (sinceContactMs !== null) raftPeerContact.child(GROUP, String(peer)).set(sinceContactMs / 1000)
+    raftPeerLag.child(RAFT_GROUP, String(peer)).set(lagEntries)
+    if (sinceContactMs !== null) raftPeerContact.child(RAFT_GROUP, String(peer)).set(sinceContactMs / 1000)
   }
   cells.reassigningPartitions.set(reassigning)
 }

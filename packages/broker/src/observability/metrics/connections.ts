@@ -107,11 +107,11 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
     cells.socketBuffered.child('in').set(inputBytes())
     cells.socketBuffered.child('out').set(outputBytes)
     cells.responseQueueSize.set(queuedAnswers)
-    showSoftware(cells, [...software.values()])
+    collectClientSoftware(cells, [...software.values()])
   })
 }
 
-function showSoftware(
+function collectClientSoftware(
   { clientSoftware }: Cells,
   all: readonly { readonly labels: readonly [string, string]; readonly count: number }[]
 ): void {

@@ -7,7 +7,7 @@ import type { GroupLagView } from '../../cluster-view/lag/lag-view.ts'
 import type { QueueView } from '../../cluster-view/queues/queue-view.ts'
 import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partitions.ts'
-import { figuresOf, QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf } from './queues.ts'
+import { QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf, withTotals } from './queues.ts'
 import { REMOTE_TOPIC_GAUGES } from './remote-gauges.ts'
 
 const SLICE_MS = 5
@@ -42,7 +42,7 @@ export async function detailedSeries(
   const groups = series.needsGroups ? await view.groups() : []
   await runSliced(clock, series.list(view, groups), SLICE_MS)
   if (series.needsQueues) await runSliced(clock, series.listQueues(await view.queues()), SLICE_MS)
-  return series.isTooMany ? null : series.listings
+  return series.exceedsLimit ? null : series.listings
 }
 
 class DetailedSeries {
@@ -62,30 +62,30 @@ class DetailedSeries {
   }
 
   /** The series limit was exceeded, and the listings are incomplete. */
-  get isTooMany(): boolean {
+  get exceedsLimit(): boolean {
     return this.#count > this.#seriesMax
   }
 
   *list(view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic'>, groups: readonly GroupLagView[]): Generator<void> {
-    if (this.#asksFor(BY_TOPIC)) yield* this.#listTopics(view)
-    if (this.#asksFor(BY_GROUP)) yield* this.#listGroups(groups)
+    if (this.#includesAny(BY_TOPIC)) yield* this.#listTopics(view)
+    if (this.#includesAny(BY_GROUP)) yield* this.#listGroups(groups)
   }
 
   /** Whether the query needs consumer lag, which is slow to compute. */
   get needsGroups(): boolean {
-    return this.#asksFor(BY_GROUP)
+    return this.#includesAny(BY_GROUP)
   }
 
   get needsQueues(): boolean {
-    return this.#asksFor(BY_QUEUE)
+    return this.#includesAny(BY_QUEUE)
   }
 
   *listQueues(queues: readonly QueueView[]): Generator<void> {
     const { isGroupWanted, isTopicWanted } = this.#query
     for (const queue of queues.filter(({ groupId }) => isGroupWanted(groupId))) {
-      this.#addAll(QUEUE_GAUGES, figuresOf(queue))
+      this.#addAll(QUEUE_GAUGES, withTotals(queue))
       for (const each of queueTopicsOf(queue)) if (isTopicWanted(each.topic)) this.#addAll(QUEUE_TOPIC_GAUGES, each)
-      if (this.isTooMany) return
+      if (this.exceedsLimit) return
       yield
     }
   }
@@ -94,7 +94,7 @@ class DetailedSeries {
     for (const name of view.topicNames()) {
       const topic = this.#query.isTopicWanted(name) ? view.topic(name) : null
       if (topic !== null) yield* this.#listTopic(topic, view.brokerId)
-      if (this.isTooMany) return
+      if (this.exceedsLimit) return
       yield
     }
   }
@@ -108,7 +108,7 @@ class DetailedSeries {
       for (const { key, of } of PARTITION_GAUGES) {
         this.#add(key, [topic.name, String(partition.index)], of(partition, brokerId))
       }
-      if (this.isTooMany) return
+      if (this.exceedsLimit) return
       yield
     }
   }
@@ -123,13 +123,13 @@ class DetailedSeries {
       for (const each of topicLagsOf({ ...view, partitions })) this.#addAll(GROUP_TOPIC_GAUGES, each)
       for (const each of partitions) {
         this.#addAll(GROUP_PARTITION_GAUGES, each)
-        if (this.isTooMany) return
+        if (this.exceedsLimit) return
         yield
       }
     }
   }
 
-  #asksFor(keys: readonly MetricKey[]): boolean {
+  #includesAny(keys: readonly MetricKey[]): boolean {
     return keys.some(key => this.#listings.has(key))
   }
 

@@ -102,7 +102,7 @@ export interface LagSeriesLimits {
 }
 
 /** Aggregates the entries beyond a series limit: lags are summed, and other values are the worst entry's. */
-class Rest {
+class Overflow {
   count = 0
   /** Null if the lag of any entry is unknown. */
   lag: number | null = 0
@@ -146,7 +146,7 @@ export class LagSeries {
   readonly #cells: Cells
   readonly #limits: LagSeriesLimits
   /** Maps each served family to the copy that is being filled. */
-  readonly #blanks = new Map<Family<Gauge>, Family<Gauge>>()
+  readonly #staged = new Map<Family<Gauge>, Family<Gauge>>()
   readonly #groups: Cells['consumerGroups']
   readonly #members: Cells['consumerGroupMembers']
   readonly #lag: Cells['consumerGroupLag']
@@ -162,7 +162,7 @@ export class LagSeries {
   readonly #committed: Cells['consumerGroupCommittedOffset']
   #groupCount = 0
   #memberCount = 0
-  #room = 0
+  #seriesLeft = 0
 
   constructor(cells: Cells, limits: LagSeriesLimits) {
     this.#cells = cells
@@ -184,7 +184,7 @@ export class LagSeries {
 
   get seriesCount(): number {
     let count = 0
-    for (const blank of this.#blanks.values()) count += blank.size
+    for (const blank of this.#staged.values()) count += blank.size
     return count
   }
 
@@ -192,34 +192,34 @@ export class LagSeries {
     const { groupsMax, seriesMax } = this.#limits
     const ordered = groups.toSorted(byLag)
     const own = ordered.slice(0, groupsMax)
-    const rest = ordered.slice(groupsMax)
-    this.#room = seriesMax - own.length * PER_GROUP
+    const overflow = ordered.slice(groupsMax)
+    this.#seriesLeft = seriesMax - own.length * PER_GROUP
     for (const each of own) {
       this.#count(each)
       this.#add(GROUP_GAUGES, each)
       yield
     }
-    this.#addOtherGroups(rest)
-    yield* this.#addTopics(own, rest)
-    yield* this.#addPartitions(own, rest)
+    this.#addOtherGroups(overflow)
+    yield* this.#addTopics(own, overflow)
+    yield* this.#addPartitions(own, overflow)
   }
 
   /** Atomically replaces the served series. */
-  show(): void {
-    for (const [served, blank] of this.#blanks) served.become(blank)
+  publish(): void {
+    for (const [served, blank] of this.#staged) served.become(blank)
     this.#cells.consumerGroupsTotal.set(this.#groupCount)
     this.#cells.consumerGroupMembersTotal.set(this.#memberCount)
   }
 
   #renew<Labels extends readonly string[]>(family: Family<Gauge, Labels>): Family<Gauge, Labels> {
     const blank = family.blank(Number.POSITIVE_INFINITY)
-    this.#blanks.set(family, blank)
+    this.#staged.set(family, blank)
     return blank
   }
 
   #add<View>(gauges: readonly LagGauge<View>[], view: View): void {
     for (const { key, of } of gauges) {
-      const blank = this.#blanks.get(this.#cells[key])
+      const blank = this.#staged.get(this.#cells[key])
       for (const [labels, value] of of(view)) blank?.child(...labels).set(value)
     }
   }
@@ -232,17 +232,17 @@ export class LagSeries {
 
   #addOtherGroups(groups: readonly GroupLagView[]): void {
     if (groups.length === 0) return
-    const rest = new Rest()
+    const overflow = new Overflow()
     for (const each of groups) {
       this.#count(each)
       this.#members.child(OVERFLOW_LABEL).add(each.memberCount)
       this.#unknown.child(OVERFLOW_LABEL).add(each.unknownPartitions)
-      rest.add(each.lag, each.lagSeconds)
+      overflow.add(each.lag, each.lagSeconds)
     }
-    if (rest.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(rest.lag)
-    if (rest.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(rest.lagSeconds)
+    if (overflow.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(overflow.lag)
+    if (overflow.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(overflow.lagSeconds)
     const status = worstOf(groups.map(each => each.status ?? 'OK'))
-    if (status !== 'OK' || rest.lag !== null) {
+    if (status !== 'OK' || overflow.lag !== null) {
       for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
     }
     for (const family of [this.#members, this.#lag, this.#unknown, this.#info, this.#seconds, this.#status]) {
@@ -251,51 +251,52 @@ export class LagSeries {
   }
 
   *#addTopics(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
-    const rest = new Rest()
+    const overflow = new Overflow()
     for (const group of own) {
       for (const each of topicLagsOf(group)) {
-        if (this.#takeRoom(PER_TOPIC)) this.#add(GROUP_TOPIC_GAUGES, each)
-        else rest.addTopic(each)
+        if (this.#reserve(PER_TOPIC)) this.#add(GROUP_TOPIC_GAUGES, each)
+        else overflow.addTopic(each)
         yield
       }
     }
     for (const group of others) {
-      for (const each of topicLagsOf(group)) rest.addTopic(each)
+      for (const each of topicLagsOf(group)) overflow.addTopic(each)
       yield
     }
-    if (rest.count === 0) return
+    if (overflow.count === 0) return
     const other = [OVERFLOW_LABEL, OVERFLOW_LABEL] as const
-    if (rest.lag !== null) this.#topicLag.child(...other).set(rest.lag)
-    if (rest.lagSeconds !== null) this.#topicSeconds.child(...other).set(rest.lagSeconds)
-    if (rest.headroomSeconds !== null) this.#headroom.child(...other).set(rest.headroomSeconds)
-    if (rest.newlyLostRecords !== null) this.#lost.child(...other).set(rest.newlyLostRecords)
+    if (overflow.lag !== null) this.#topicLag.child(...other).set(overflow.lag)
+    if (overflow.lagSeconds !== null) this.#topicSeconds.child(...other).set(overflow.lagSeconds)
+    if (overflow.headroomSeconds !== null) this.#headroom.child(...other).set(overflow.headroomSeconds)
+    if (overflow.newlyLostRecords !== null) this.#lost.child(...other).set(overflow.newlyLostRecords)
     for (const family of [this.#topicLag, this.#topicSeconds, this.#headroom, this.#lost]) {
-      family.noteDropped(rest.count)
+      family.noteDropped(overflow.count)
     }
   }
 
   *#addPartitions(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
-    const rest = new Rest()
+    const overflow = new Overflow()
     for (const { partitions } of own) {
       for (const each of partitions) {
-        if (this.#takeRoom(PER_PARTITION)) this.#add(GROUP_PARTITION_GAUGES, each)
-        else rest.add(each.lag, null)
+        if (this.#reserve(PER_PARTITION)) this.#add(GROUP_PARTITION_GAUGES, each)
+        else overflow.add(each.lag, null)
         yield
       }
     }
     for (const { partitions } of others) {
-      for (const { lag } of partitions) rest.add(lag, null)
+      for (const { lag } of partitions) overflow.add(lag, null)
       yield
     }
-    if (rest.count === 0) return
+    if (overflow.count === 0) return
     // A sum of committed offsets would be meaningless.
-    if (rest.lag !== null) this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(rest.lag)
-    for (const family of [this.#partitionLag, this.#committed]) family.noteDropped(rest.count)
+    if (overflow.lag !== null)
+      this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(overflow.lag)
+    for (const family of [this.#partitionLag, this.#committed]) family.noteDropped(overflow.count)
   }
 
-  #takeRoom(series: number): boolean {
-    if (this.#room < series) return false
-    this.#room -= series
+  #reserve(series: number): boolean {
+    if (this.#seriesLeft < series) return false
+    this.#seriesLeft -= series
     return true
   }
 }
@@ -329,7 +330,7 @@ export function bindLag(metrics: BrokerMetrics, { view, clock, groupsMax, budget
     budget.serve('groups', series.seriesCount)
   })
   metrics.beforeRender(() => {
-    ready?.show()
+    ready?.publish()
     ready = null
     metrics.cells.offsetsStored.set(view.committedOffsets())
   })

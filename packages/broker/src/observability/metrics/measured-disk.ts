@@ -13,11 +13,11 @@ import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import { SLOW_STORAGE_MS, slowStorage } from './storage.ts'
 
-const TIMED = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
-type Timed = (typeof TIMED)[number]
+const TIMED_OPERATIONS = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
+type TimedOperation = (typeof TIMED_OPERATIONS)[number]
 
 /** Errors that callers expect when they test for a file or a lock. They are not counted. */
-const EXPECTED: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ELOCKED'])
+const EXPECTED_ERRORS: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ELOCKED'])
 
 export interface MeasuredDiskOptions {
   readonly clock: Clock
@@ -31,63 +31,63 @@ export interface MeasuredDiskOptions {
  */
 export class MeasuredDisk implements Disk {
   readonly #disk: Disk
-  readonly #gauge: DiskGauge
+  readonly #meter: DiskMeter
 
   constructor(disk: Disk, metrics: BrokerMetrics, options: MeasuredDiskOptions) {
     this.#disk = disk
-    this.#gauge = new DiskGauge(metrics, options)
+    this.#meter = new DiskMeter(metrics, options)
   }
 
   open(path: string, options?: OpenOptions): DiskFile {
     return new MeasuredFile(
-      this.#gauge.timed('open', path, () => this.#disk.open(path, options)),
-      this.#gauge
+      this.#meter.timed('open', path, () => this.#disk.open(path, options)),
+      this.#meter
     )
   }
 
   exists(path: string): boolean {
-    return this.#gauge.watched(() => this.#disk.exists(path))
+    return this.#meter.countingErrors(() => this.#disk.exists(path))
   }
 
   sizeOf(path: string): number | null {
-    return this.#gauge.watched(() => this.#disk.sizeOf(path))
+    return this.#meter.countingErrors(() => this.#disk.sizeOf(path))
   }
 
   list(directory: string): readonly DirectoryEntry[] {
-    return this.#gauge.watched(() => this.#disk.list(directory))
+    return this.#meter.countingErrors(() => this.#disk.list(directory))
   }
 
   makeDirectory(path: string): void {
-    this.#gauge.watched(() => this.#disk.makeDirectory(path))
+    this.#meter.countingErrors(() => this.#disk.makeDirectory(path))
   }
 
   rename(from: string, to: string): void {
-    this.#gauge.timed('rename', to, () => this.#disk.rename(from, to))
+    this.#meter.timed('rename', to, () => this.#disk.rename(from, to))
   }
 
   unlink(path: string): void {
-    this.#gauge.timed('unlink', path, () => this.#disk.unlink(path))
+    this.#meter.timed('unlink', path, () => this.#disk.unlink(path))
   }
 
   removeDirectory(path: string): void {
-    this.#gauge.watched(() => this.#disk.removeDirectory(path))
+    this.#meter.countingErrors(() => this.#disk.removeDirectory(path))
   }
 
   syncDirectory(path: string): void {
-    this.#gauge.timed('sync_directory', path, () => this.#disk.syncDirectory(path))
+    this.#meter.timed('sync_directory', path, () => this.#disk.syncDirectory(path))
   }
 
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
-    const ended = this.#gauge.syncBegun(done)
-    this.#gauge.watched(() => this.#disk.syncDirectorySoon(path, ended))
+    const ended = this.#meter.trackFsync(done)
+    this.#meter.countingErrors(() => this.#disk.syncDirectorySoon(path, ended))
   }
 
   space(directory: string): DiskSpace {
-    return this.#gauge.watched(() => this.#disk.space(directory))
+    return this.#meter.countingErrors(() => this.#disk.space(directory))
   }
 
   lock(path: string): { release(): void } {
-    return this.#gauge.watched(() => this.#disk.lock(path))
+    return this.#meter.countingErrors(() => this.#disk.lock(path))
   }
 }
 
@@ -110,11 +110,11 @@ export function measuredDisk(
   })
 }
 
-class DiskGauge {
+class DiskMeter {
   readonly #metrics: BrokerMetrics
   readonly #clock: Clock
   readonly #onTimed: (op: string, ms: number, path: string) => void
-  readonly #times: Record<Timed, Histogram>
+  readonly #times: Record<TimedOperation, Histogram>
   /** The number of asynchronous fsyncs in flight. */
   readonly #syncs: Gauge
 
@@ -124,15 +124,18 @@ class DiskGauge {
     this.#onTimed = onTimed
     const { storageIo, storageErrors, storageInFlight } = metrics.cells
     this.#syncs = storageInFlight.child('sync')
-    this.#times = Object.fromEntries(TIMED.map(op => [op, storageIo.child(op)])) as Record<Timed, Histogram>
+    this.#times = Object.fromEntries(TIMED_OPERATIONS.map(op => [op, storageIo.child(op)])) as Record<
+      TimedOperation,
+      Histogram
+    >
     // The series start at zero, so that Prometheus sees the first event as an increase.
     storageErrors.child('write', 'ENOSPC')
     for (const op of ['read', 'write', 'fdatasync']) storageErrors.child(op, 'EIO')
   }
 
-  timed<T>(op: Timed, path: string, run: () => T): T {
+  timed<T>(op: TimedOperation, path: string, run: () => T): T {
     const startedMs = this.#clock.monotonicMs()
-    const result = this.watched(run)
+    const result = this.countingErrors(run)
     const tookMs = this.#clock.monotonicMs() - startedMs
     this.#times[op].observe(tookMs / 1000)
     this.#onTimed(op, tookMs, path)
@@ -140,7 +143,7 @@ class DiskGauge {
   }
 
   /** Counts an asynchronous fsync as in flight, and returns the callback to use instead of `done`. */
-  syncBegun(done: (error: DiskError | null) => void): (error: DiskError | null) => void {
+  trackFsync(done: (error: DiskError | null) => void): (error: DiskError | null) => void {
     this.#syncs.value++
     return error => {
       this.#syncs.value--
@@ -149,7 +152,7 @@ class DiskGauge {
     }
   }
 
-  watched<T>(run: () => T): T {
+  countingErrors<T>(run: () => T): T {
     try {
       return run()
     } catch (error) {
@@ -159,7 +162,7 @@ class DiskGauge {
   }
 
   failed(error: unknown): void {
-    if (!(error instanceof DiskError) || EXPECTED.has(error.code)) return
+    if (!(error instanceof DiskError) || EXPECTED_ERRORS.has(error.code)) return
     this.#metrics.cells.storageErrors.child(error.operation, error.code).add(1)
   }
 }
@@ -167,12 +170,12 @@ class DiskGauge {
 class MeasuredFile implements DiskFile {
   readonly path: string
   readonly #file: DiskFile
-  readonly #gauge: DiskGauge
+  readonly #meter: DiskMeter
 
-  constructor(file: DiskFile, gauge: DiskGauge) {
+  constructor(file: DiskFile, meter: DiskMeter) {
     this.path = file.path
     this.#file = file
-    this.#gauge = gauge
+    this.#meter = meter
   }
 
   // This is the hot path of every batch, so it allocates no closure.
@@ -180,7 +183,7 @@ class MeasuredFile implements DiskFile {
     try {
       this.#file.write(parts, position)
     } catch (error) {
-      this.#gauge.failed(error)
+      this.#meter.failed(error)
       throw error
     }
   }
@@ -189,28 +192,28 @@ class MeasuredFile implements DiskFile {
     try {
       return this.#file.read(target, position)
     } catch (error) {
-      this.#gauge.failed(error)
+      this.#meter.failed(error)
       throw error
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    this.#file.sync(this.#gauge.syncBegun(done))
+    this.#file.sync(this.#meter.trackFsync(done))
   }
 
   syncNow(): void {
-    this.#gauge.timed('sync', this.path, () => this.#file.syncNow())
+    this.#meter.timed('sync', this.path, () => this.#file.syncNow())
   }
 
   truncate(sizeBytes: number): void {
-    this.#gauge.watched(() => this.#file.truncate(sizeBytes))
+    this.#meter.countingErrors(() => this.#file.truncate(sizeBytes))
   }
 
   sizeBytes(): number {
-    return this.#gauge.watched(() => this.#file.sizeBytes())
+    return this.#meter.countingErrors(() => this.#file.sizeBytes())
   }
 
   close(): void {
-    this.#gauge.watched(() => this.#file.close())
+    this.#meter.countingErrors(() => this.#file.close())
   }
 }

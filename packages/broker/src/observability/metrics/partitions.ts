@@ -12,7 +12,7 @@ import {
 } from '@streambus/metrics'
 import type { BrokerView, PartitionView, TopicView } from '../../cluster-view/broker-view.ts'
 import type { TopicSlots } from './topic-slots.ts'
-import { foldTopic } from './traffic.ts'
+import { mergeIntoOther } from './traffic.ts'
 
 /** The keys of the gauges that have this number of labels. */
 type GaugeWith<Arity extends readonly string[]> = {
@@ -20,12 +20,12 @@ type GaugeWith<Arity extends readonly string[]> = {
 }[MetricKey]
 
 /** The definition of one per-topic or per-partition gauge. */
-interface Row<Key, View> {
+interface GaugeDefinition<Key, View> {
   readonly key: Key
   /** NaN: the local log is offline. Null: no series, because this broker has no replica. */
   readonly of: (view: View, brokerId: number) => number | null
   /** How values are aggregated under `__other__`. Null if an aggregate would be meaningless. */
-  readonly together: 'sum' | 'max' | null
+  readonly aggregation: 'sum' | 'max' | null
 }
 
 /** Sums over the partitions of a topic on this broker. */
@@ -35,45 +35,45 @@ export interface TopicSums {
   readonly lastAppendMs: number
 }
 
-export const TOPIC_GAUGES: readonly Row<GaugeWith<[string]>, TopicSums>[] = [
-  { key: 'topicPartitions', of: ({ topic }) => topic.partitions.length, together: 'sum' },
-  { key: 'topicSize', of: ({ sizeBytes }) => sizeBytes, together: 'sum' },
-  { key: 'topicReplicationFactor', of: ({ topic }) => topic.partitions[0]?.replicas.length ?? 0, together: null },
-  { key: 'topicLastAppend', of: ({ lastAppendMs }) => lastAppendMs / 1000, together: 'max' }
+export const TOPIC_GAUGES: readonly GaugeDefinition<GaugeWith<[string]>, TopicSums>[] = [
+  { key: 'topicPartitions', of: ({ topic }) => topic.partitions.length, aggregation: 'sum' },
+  { key: 'topicSize', of: ({ sizeBytes }) => sizeBytes, aggregation: 'sum' },
+  { key: 'topicReplicationFactor', of: ({ topic }) => topic.partitions[0]?.replicas.length ?? 0, aggregation: null },
+  { key: 'topicLastAppend', of: ({ lastAppendMs }) => lastAppendMs / 1000, aggregation: 'max' }
 ]
 
-type PartitionRow = Row<GaugeWith<[string, string]>, PartitionView>
+type PartitionGauge = GaugeDefinition<GaugeWith<[string, string]>, PartitionView>
 
 /** A NaN from each broker without a replica would turn every `sum` over the cluster into NaN. */
 function ofReplica(
   value: (local: NonNullable<PartitionView['local']>, isLeader: boolean) => number
-): PartitionRow['of'] {
+): PartitionGauge['of'] {
   return ({ local, leader, replicas }, brokerId) => {
     if (local !== null) return value(local, leader === brokerId)
     return replicas.includes(brokerId) ? Number.NaN : null
   }
 }
 
-export const PARTITION_GAUGES: readonly PartitionRow[] = [
-  { key: 'partitionStartOffset', of: ofReplica(local => local.logStartOffset), together: null },
-  { key: 'partitionHighWatermark', of: ofReplica(local => local.highWatermark), together: null },
-  { key: 'partitionLastStableOffset', of: ofReplica(local => local.lastStableOffset), together: null },
-  { key: 'partitionEndOffset', of: ofReplica(local => local.endOffset), together: null },
-  { key: 'partitionSize', of: ofReplica(local => local.sizeBytes), together: 'sum' },
-  { key: 'partitionSegments', of: ofReplica(local => local.segments), together: 'sum' },
-  { key: 'partitionLeaderEpoch', of: ({ leaderEpoch }) => leaderEpoch, together: null },
-  { key: 'partitionIsLeader', of: ({ leader }, brokerId) => (leader === brokerId ? 1 : 0), together: 'sum' },
-  { key: 'partitionInSync', of: ({ isr }) => isr.length, together: null },
+export const PARTITION_GAUGES: readonly PartitionGauge[] = [
+  { key: 'partitionStartOffset', of: ofReplica(local => local.logStartOffset), aggregation: null },
+  { key: 'partitionHighWatermark', of: ofReplica(local => local.highWatermark), aggregation: null },
+  { key: 'partitionLastStableOffset', of: ofReplica(local => local.lastStableOffset), aggregation: null },
+  { key: 'partitionEndOffset', of: ofReplica(local => local.endOffset), aggregation: null },
+  { key: 'partitionSize', of: ofReplica(local => local.sizeBytes), aggregation: 'sum' },
+  { key: 'partitionSegments', of: ofReplica(local => local.segments), aggregation: 'sum' },
+  { key: 'partitionLeaderEpoch', of: ({ leaderEpoch }) => leaderEpoch, aggregation: null },
+  { key: 'partitionIsLeader', of: ({ leader }, brokerId) => (leader === brokerId ? 1 : 0), aggregation: 'sum' },
+  { key: 'partitionInSync', of: ({ isr }) => isr.length, aggregation: null },
   // Only the leader reports these two, so that a sum over brokers counts each partition once.
   {
     key: 'partitionUnderReplicated',
     of: ({ leader, isr, replicas }, brokerId) => (leader === brokerId && isr.length < replicas.length ? 1 : 0),
-    together: 'sum'
+    aggregation: 'sum'
   },
   {
     key: 'partitionLsoLag',
     of: ofReplica((local, isLeader) => (isLeader ? local.highWatermark - local.lastStableOffset : 0)),
-    together: 'sum'
+    aggregation: 'sum'
   }
 ]
 
@@ -88,29 +88,29 @@ export function sumsOf(topic: TopicView): TopicSums {
 }
 
 /** Aggregates the topics or partitions that have no series of their own. `values` is in the order of `rows`. */
-export class Rest<View> {
-  readonly #rows: readonly Row<unknown, View>[]
+export class Overflow<View> {
+  readonly #rows: readonly GaugeDefinition<unknown, View>[]
   readonly values: number[]
   count = 0
 
-  constructor(rows: readonly Row<unknown, View>[]) {
+  constructor(rows: readonly GaugeDefinition<unknown, View>[]) {
     this.#rows = rows
     this.values = rows.map(() => 0)
   }
 
   add(view: View, brokerId: number): void {
     this.count++
-    for (const [at, { of, together }] of this.#rows.entries()) {
+    for (const [at, { of, aggregation }] of this.#rows.entries()) {
       const value = of(view, brokerId)
       if (value === null || Number.isNaN(value)) continue
       const before = this.values[at] as number
-      this.values[at] = together === 'max' ? Math.max(before, value) : before + value
+      this.values[at] = aggregation === 'max' ? Math.max(before, value) : before + value
     }
   }
 }
 
 /** The gauges of one topic, in the order of TOPIC_GAUGES and, for each partition, of PARTITION_GAUGES. */
-interface OwnGauges {
+interface TopicGauges {
   readonly topic: readonly Gauge[]
   readonly partitions: (Gauge | undefined)[][]
 }
@@ -124,7 +124,7 @@ export class PartitionSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
   readonly #brokerId: number
-  readonly #own = new Map<string, OwnGauges>()
+  readonly #own = new Map<string, TopicGauges>()
   #seriesCount = 0
 
   constructor(cells: Cells, slots: TopicSlots, brokerId: number) {
@@ -139,51 +139,51 @@ export class PartitionSeries {
   }
 
   /** Updates all gauges, one topic per step. `budget` is the maximum number of series. */
-  *update(names: readonly string[], find: (name: string) => TopicView | null, room: number): Generator<void, void> {
-    this.#end(names)
-    const rests = { topics: new Rest(TOPIC_GAUGES), partitions: new Rest(PARTITION_GAUGES) }
-    let left = room
+  *update(names: readonly string[], find: (name: string) => TopicView | null, budget: number): Generator<void, void> {
+    this.#removeStaleTopics(names)
+    const overflow = { topics: new Overflow(TOPIC_GAUGES), partitions: new Overflow(PARTITION_GAUGES) }
+    let left = budget
     let droppedTopics = 0
     let droppedPartitions = 0
     for (const name of names) {
       const topic = find(name)
       yield
       if (topic === null) continue
-      const isOwn = this.#slots.claim(name)
-      if (isOwn) left -= TOPIC_GAUGES.length
-      const fits = isOwn ? this.#fits(topic, left) : 0
+      const hasSlot = this.#slots.claim(name)
+      if (hasSlot) left -= TOPIC_GAUGES.length
+      const fits = hasSlot ? this.#partitionsWithinBudget(topic, left) : 0
       left -= fits * PARTITION_GAUGES.length
-      if (isOwn) this.#show(topic, fits)
-      else rests.topics.add(sumsOf(topic), this.#brokerId)
-      for (const partition of topic.partitions.slice(fits)) rests.partitions.add(partition, this.#brokerId)
-      if (this.#slots.isLeftOut(name)) continue
-      droppedTopics += isOwn ? 0 : 1
+      if (hasSlot) this.#updateTopic(topic, fits)
+      else overflow.topics.add(sumsOf(topic), this.#brokerId)
+      for (const partition of topic.partitions.slice(fits)) overflow.partitions.add(partition, this.#brokerId)
+      if (this.#slots.isExcluded(name)) continue
+      droppedTopics += hasSlot ? 0 : 1
       droppedPartitions += topic.partitions.length - fits
     }
-    this.#showRest(rests)
+    this.#updateOverflow(overflow)
     for (const { key } of TOPIC_GAUGES) this.#cells[key].noteDropped(droppedTopics)
     for (const { key } of PARTITION_GAUGES) this.#cells[key].noteDropped(droppedPartitions)
     this.#seriesCount = this.#families().reduce((sum, { size }) => sum + size, 0)
   }
 
   /** The number of the topic's partitions whose series fit in the budget. */
-  #fits({ partitions }: TopicView, room: number): number {
-    return Math.min(partitions.length, Math.max(0, Math.floor(room / PARTITION_GAUGES.length)))
+  #partitionsWithinBudget({ partitions }: TopicView, budget: number): number {
+    return Math.min(partitions.length, Math.max(0, Math.floor(budget / PARTITION_GAUGES.length)))
   }
 
-  #show(topic: TopicView, partitionCount: number): void {
+  #updateTopic(topic: TopicView, partitionCount: number): void {
     const { name } = topic
     const own = this.#own.get(name) ?? { topic: this.#topicGauges(name), partitions: [] }
     this.#own.set(name, own)
     const sums = sumsOf(topic)
     for (const [at, { of }] of TOPIC_GAUGES.entries()) own.topic[at]?.set(of(sums, this.#brokerId) ?? 0)
-    if (own.partitions.length > partitionCount) this.#endPartitions(name, own, partitionCount)
+    if (own.partitions.length > partitionCount) this.#removePartitions(name, own, partitionCount)
     for (const [at, partition] of topic.partitions.slice(0, partitionCount).entries()) {
-      this.#showPartition(name, partition, (own.partitions[at] ??= []))
+      this.#updatePartition(name, partition, (own.partitions[at] ??= []))
     }
   }
 
-  #showPartition(topic: string, partition: PartitionView, gauges: (Gauge | undefined)[]): void {
+  #updatePartition(topic: string, partition: PartitionView, gauges: (Gauge | undefined)[]): void {
     for (const [at, { key, of }] of PARTITION_GAUGES.entries()) {
       const value = of(partition, this.#brokerId)
       if (value !== null) (gauges[at] ??= this.#cells[key].child(topic, String(partition.index))).set(value)
@@ -198,25 +198,25 @@ export class PartitionSeries {
     return TOPIC_GAUGES.map(({ key }) => this.#cells[key].child(name))
   }
 
-  #showRest({
+  #updateOverflow({
     topics,
     partitions
   }: {
-    readonly topics: Rest<TopicSums>
-    readonly partitions: Rest<PartitionView>
+    readonly topics: Overflow<TopicSums>
+    readonly partitions: Overflow<PartitionView>
   }): void {
-    for (const [at, { key, together }] of TOPIC_GAUGES.entries()) {
-      if (topics.count > 0 && together !== null) this.#cells[key].child(OVERFLOW_LABEL).set(topics.values[at] ?? 0)
+    for (const [at, { key, aggregation }] of TOPIC_GAUGES.entries()) {
+      if (topics.count > 0 && aggregation !== null) this.#cells[key].child(OVERFLOW_LABEL).set(topics.values[at] ?? 0)
       else this.#cells[key].remove(OVERFLOW_LABEL)
     }
-    for (const [at, { key, together }] of PARTITION_GAUGES.entries()) {
-      if (partitions.count === 0 || together === null) this.#cells[key].remove(OVERFLOW_LABEL, OVERFLOW_LABEL)
+    for (const [at, { key, aggregation }] of PARTITION_GAUGES.entries()) {
+      if (partitions.count === 0 || aggregation === null) this.#cells[key].remove(OVERFLOW_LABEL, OVERFLOW_LABEL)
       else this.#cells[key].child(OVERFLOW_LABEL, OVERFLOW_LABEL).set(partitions.values[at] ?? 0)
     }
   }
 
   /** Removes the series of topics that were deleted or have lost their slot. */
-  #end(names: readonly string[]): void {
+  #removeStaleTopics(names: readonly string[]): void {
     const present = new Set(names)
     const ended = new Set([...this.#own.keys()].filter(name => !present.has(name) || !this.#slots.has(name)))
     if (ended.size === 0) return
@@ -227,7 +227,7 @@ export class PartitionSeries {
     for (const family of this.#families()) family.removeWhere(({ topic }) => ended.has(topic as string))
   }
 
-  #endPartitions(name: string, own: OwnGauges, from: number): void {
+  #removePartitions(name: string, own: TopicGauges, from: number): void {
     own.partitions.splice(from)
     for (const { key } of PARTITION_GAUGES) {
       this.#cells[key].removeWhere(({ topic, partition }) => topic === name && Number(partition) >= from)
@@ -252,7 +252,7 @@ export function bindTopics(metrics: BrokerMetrics, { view, slots, budget, clock 
   const series = new PartitionSeries(metrics.cells, slots, view.brokerId)
   metrics.beforeCollect(async () => {
     // Done synchronously, so that no request is counted in a series that has just been removed.
-    for (const topic of slots.revise()) foldTopic(metrics.cells, topic)
+    for (const topic of slots.reloadFilter()) mergeIntoOther(metrics.cells, topic)
     const update = series.update(view.topicNames(), name => view.topic(name), budget.roomFor('partitions'))
     await runSliced(clock, update, SLICE_MS)
     budget.serve('partitions', series.seriesCount)

@@ -30,13 +30,13 @@ const STATES = Object.entries({
   deadLettersPending: 'dead_letter_pending'
 } satisfies Record<keyof JobCounts, string>) as [keyof JobCounts, string][]
 
-export type QueueFigures = Omit<QueueView, 'state'> & QueueSum
+export type QueueWithTotals = Omit<QueueView, 'state'> & QueueSum
 
 export interface QueueTopic extends Pick<QueueView, 'groupId' | 'partitions'> {
   readonly topic: string
 }
 
-export const QUEUE_GAUGES: readonly LagGauge<QueueFigures>[] = [
+export const QUEUE_GAUGES: readonly LagGauge<QueueWithTotals>[] = [
   { key: 'queueWorkers', of: ({ groupId, workerCount }) => [[[groupId], workerCount]] },
   { key: 'queueUnknownPartitions', of: ({ groupId, unknownPartitions }) => [[[groupId], unknownPartitions]] },
   { key: 'queueBacklog', of: ({ groupId, backlog }) => ifKnown([groupId], backlog) },
@@ -55,7 +55,7 @@ export const QUEUE_TOPIC_GAUGES: readonly LagGauge<QueueTopic>[] = [
   }
 ]
 
-export function figuresOf(queue: Omit<QueueView, 'state'>): QueueFigures {
+export function withTotals(queue: Omit<QueueView, 'state'>): QueueWithTotals {
   return { ...queue, ...queueSum(queue.partitions, queue.hiddenPartitions) }
 }
 
@@ -82,23 +82,27 @@ export function bindQueues(metrics: BrokerMetrics, { view, groupsMax, budget }: 
     if (queues === null) return
     const seriesMax = budget.roomFor('queues')
     for (const key of KEYS) cells[key].clear()
-    fill(cells, queues, { groupsMax: groupsMax(), seriesMax })
+    fillGauges(cells, queues, { groupsMax: groupsMax(), seriesMax })
     budget.serve('queues', seriesCount(cells))
     queues = null
   })
 }
 
 /** The groups with the largest backlog get their own series; the others are aggregated as `__other__`. */
-function fill(cells: Cells, queues: readonly QueueView[], limits: { groupsMax: number; seriesMax: number }): void {
+function fillGauges(
+  cells: Cells,
+  queues: readonly QueueView[],
+  limits: { groupsMax: number; seriesMax: number }
+): void {
   const ordered = queues
-    .map(figuresOf)
+    .map(withTotals)
     .sort((a, b) => b.knownBacklog - a.knownBacklog || (a.groupId < b.groupId ? -1 : 1))
   const [own, others] = [ordered.slice(0, limits.groupsMax), ordered.slice(limits.groupsMax)]
   for (const queue of own) set(cells, QUEUE_GAUGES, queue)
   if (others.length > 0) {
     const workerCount = others.reduce((sum, each) => sum + each.workerCount, 0)
     const partitions = others.flatMap(each => each.partitions)
-    set(cells, QUEUE_GAUGES, figuresOf({ groupId: OVERFLOW_LABEL, workerCount, partitions }))
+    set(cells, QUEUE_GAUGES, withTotals({ groupId: OVERFLOW_LABEL, workerCount, partitions }))
     cells.queueBacklog.noteDropped(others.length)
   }
   const topics = own.flatMap(queueTopicsOf)
@@ -203,9 +207,9 @@ export class QueueEvents implements ShareProbe {
 
   #seriesOf({ groupId, topic }: QueueName): Series {
     const { metrics, pairsMax } = this.#options
-    const hasRoom = this.#series.has(`${topic} ${groupId}`) || this.#series.size < pairsMax()
-    if (!hasRoom) metrics.cells.queueDeliveries.noteDropped(1)
-    const labels = hasRoom ? ([groupId, topic] as const) : ([OVERFLOW_LABEL, OVERFLOW_LABEL] as const)
+    const hasOwnSeries = this.#series.has(`${topic} ${groupId}`) || this.#series.size < pairsMax()
+    if (!hasOwnSeries) metrics.cells.queueDeliveries.noteDropped(1)
+    const labels = hasOwnSeries ? ([groupId, topic] as const) : ([OVERFLOW_LABEL, OVERFLOW_LABEL] as const)
     const key = `${labels[1]} ${labels[0]}`
     const series = this.#series.get(key) ?? {
       labels,

@@ -3,7 +3,7 @@ import { assert } from '@streambus/base'
 import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
 import type { FieldSpec } from '@streambus/protocol'
 import type { ParseErrorReason, RequestProbe, RequestTrack } from '../../net/pipeline/request-probe.ts'
-import { ownMsOf, type Phase, restPhaseOf } from '../request-phases.ts'
+import { activeMsOf, completionPhaseOf, type Phase } from '../request-phases.ts'
 import { classOf, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
 
 /** The parts of a Kafka API definition that the metrics need. */
@@ -29,10 +29,10 @@ export interface RequestBinding {
   /** Receives the wait times of delayed requests. */
   readonly waits: WaitProbe
   /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
-  readonly onError?: (request: RequestTrack, first: number, ours: number) => void
+  readonly onError?: (request: RequestTrack, first: number, serverError: number) => void
 }
 
-const WAITS: Readonly<Record<string, WaitOperation>> = {
+const WAIT_OF_API: Readonly<Record<string, WaitOperation>> = {
   Produce: 'produce',
   Fetch: 'fetch',
   ShareFetch: 'share_fetch',
@@ -52,7 +52,7 @@ export function isFromBroker({ session }: RequestTrack): boolean {
 }
 
 /** The APIs with their own phase histograms, which cost 18 series for each of the six phases. */
-const HOT: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'OffsetCommit'])
+const APIS_WITH_PHASE_HISTOGRAMS: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'OffsetCommit'])
 
 const PARSE_ERRORS: Record<ParseErrorReason, string> = {
   malformed: 'malformed',
@@ -60,12 +60,12 @@ const PARSE_ERRORS: Record<ParseErrorReason, string> = {
   'unsupported-version': 'unsupported_version'
 }
 
-interface Level {
+interface SliCells {
   /** The core latency histogram of produce or fetch requests. */
   readonly latency: Histogram
   readonly available: { readonly good: Counter; readonly bad: Counter }
   readonly fast: { readonly good: Counter; readonly bad: Counter }
-  readonly goodMs: (limits: RequestLimits) => number
+  readonly thresholdMs: (limits: RequestLimits) => number
 }
 
 /** The metrics of one request phase of one API. */
@@ -95,12 +95,12 @@ class ApiCells {
   readonly results: { readonly good: Counter; readonly bad: Counter }
   readonly requestSize: Histogram
   readonly responseSize: Histogram
-  readonly restPhase: Phase
+  readonly completionPhase: Phase
   /** Access these with literal property names: a computed key costs more than the update itself. */
   readonly phases: Readonly<Record<Phase, PhaseCells>>
-  readonly waitsAs: WaitOperation | null
+  readonly waitOperation: WaitOperation | null
   readonly walk: ErrorWalk
-  readonly level: Level | null
+  readonly sli: SliCells | null
   readonly #name: string
   readonly #cells: BrokerMetrics['cells']
   readonly #versions: (Counter | undefined)[] = []
@@ -109,13 +109,13 @@ class ApiCells {
   firstError = 0
   serverError = 0
   /** The last response had a top-level error, so the request was rejected as a whole. */
-  isRefused = false
+  isRejected = false
   /** The numbers of good and bad results in the last response. */
   goodCount = 0
   badCount = 0
 
   readonly #visit = (code: number, isNested: boolean): void => {
-    if (code !== 0 && this.#noteError(code, isNested) === 'server') this.badCount++
+    if (code !== 0 && this.#countError(code, isNested) === 'server') this.badCount++
     else if (isNested) this.goodCount++
   }
 
@@ -131,11 +131,11 @@ class ApiCells {
     this.results = { good: requestResults.child(label, 'good'), bad: requestResults.child(label, 'bad') }
     this.requestSize = cells.requestSize.child(label)
     this.responseSize = cells.responseSize.child(label)
-    this.restPhase = restPhaseOf(name)
-    this.waitsAs = isFollower ? null : (WAITS[name] ?? null)
+    this.completionPhase = completionPhaseOf(name)
+    this.waitOperation = isFollower ? null : (WAIT_OF_API[name] ?? null)
     this.walk = compileErrorWalk(response.fields)
-    this.level = isFollower ? null : levelOf(cells, name)
-    const shared = HOT.has(name) ? label : 'other'
+    this.sli = isFollower ? null : sliCellsOf(cells, name)
+    const shared = APIS_WITH_PHASE_HISTOGRAMS.has(name) ? label : 'other'
     const phase = (phaseName: Phase) =>
       new PhaseCells(cells.requestPhaseTime.child(label, phaseName), cells.requestPhase.child(shared, phaseName))
     this.phases = {
@@ -153,26 +153,26 @@ class ApiCells {
   }
 
   /** Counts the error codes and the results of a response. Returns whether it has an error. */
-  judge(answer: object): boolean {
+  countErrors(response: object): boolean {
     this.goodCount = 0
     this.badCount = 0
     this.firstError = 0
     this.serverError = 0
-    this.isRefused = false
-    this.walk(answer, this.#visit)
+    this.isRejected = false
+    this.walk(response, this.#visit)
     return this.firstError !== 0
   }
 
-  #noteError(code: number, isNested: boolean): ErrorClass {
-    const { counter, errorClass } = this.#errors.get(code) ?? this.#firstError(code)
+  #countError(code: number, isNested: boolean): ErrorClass {
+    const { counter, errorClass } = this.#errors.get(code) ?? this.#createErrorSeries(code)
     counter.value++
     if (this.firstError === 0) this.firstError = code
     if (this.serverError === 0 && errorClass === 'server') this.serverError = code
-    if (!isNested) this.isRefused = true
+    if (!isNested) this.isRejected = true
     return errorClass
   }
 
-  #firstError(code: number): { readonly counter: Counter; readonly errorClass: ErrorClass } {
+  #createErrorSeries(code: number): { readonly counter: Counter; readonly errorClass: ErrorClass } {
     const { name, errorClass } = classOf(code)
     const found = { counter: this.#cells.requestErrors.child(this.#name, name, errorClass), errorClass }
     this.#errors.set(code, found)
@@ -216,8 +216,8 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   const table = new ApiTable(cells, apis)
   const refused: Record<string, Counter> = {}
   for (const label of Object.values(PARSE_ERRORS)) refused[label] = cells.requestParseErrors.child(label)
-  const ended = new NumberRows(10, (numbers, at) => countEnded(table.at(numbers[at] as number), numbers, at))
-  const sent = new NumberRows(3, (numbers, at) => {
+  const ended = new MeasurementBuffer(10, (numbers, at) => recordFinished(table.at(numbers[at] as number), numbers, at))
+  const sent = new MeasurementBuffer(3, (numbers, at) => {
     const { phases } = table.at(numbers[at] as number)
     phases.response_queue.spent(numbers[at + 1] as number)
     phases.send.spent(numbers[at + 2] as number)
@@ -230,13 +230,13 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
     surplus: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
     refused: reason => refused[PARSE_ERRORS[reason]]?.add(1),
     started: request => table.at(table.slotOf(request)).inFlight.add(1),
-    finished(request, answer) {
+    finished(request, response) {
       const slot = table.slotOf(request)
       const api = table.at(slot)
       api.inFlight.add(-1)
-      const hasErrors = api.judge(answer)
-      noteEnded(api, slot, request, ended)
-      judgeTime(api, request, limits())
+      const hasErrors = api.countErrors(response)
+      bufferFinished(api, slot, request, ended)
+      recordLatency(api, request, limits())
       if (hasErrors) onError?.(request, api.firstError, api.serverError)
       reportWait(waits, api, request)
     },
@@ -245,7 +245,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
       api.inFlight.add(-1)
       api.failures.add(1)
       api.results.bad.add(1)
-      api.level?.available.bad.add(1)
+      api.sli?.available.bad.add(1)
     },
     sent(request, flushedMs, sentMs) {
       const { numbers } = sent
@@ -257,7 +257,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   }
 }
 
-function noteEnded(api: ApiCells, slot: number, request: RequestTrack, rows: NumberRows): void {
+function bufferFinished(api: ApiCells, slot: number, request: RequestTrack, rows: MeasurementBuffer): void {
   const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
   const { numbers } = rows
   const at = rows.next()
@@ -274,49 +274,50 @@ function noteEnded(api: ApiCells, slot: number, request: RequestTrack, rows: Num
 }
 
 /** Adds a row that `bufferFinished` has written to the metrics. */
-function countEnded(api: ApiCells, numbers: Float64Array, at: number): void {
+function recordFinished(api: ApiCells, numbers: Float64Array, at: number): void {
   const column = (index: number): number => numbers[at + index] as number
-  const [localMs, parkedMs, restMs] = [column(3), column(4), column(5)]
-  const { phases, restPhase } = api
+  const [localMs, parkedMs, completionMs] = [column(3), column(4), column(5)]
+  const { phases, completionPhase } = api
   api.version(column(1)).value++
-  api.duration.observe((localMs + parkedMs + restMs) / 1000)
+  api.duration.observe((localMs + parkedMs + completionMs) / 1000)
   phases.queue.spent(column(2))
-  phases.local.spent(restPhase === 'local' ? localMs + restMs : localMs)
-  if (restPhase === 'commit') phases.commit.spent(restMs)
-  else if (restPhase === 'remote') phases.remote.spent(restMs)
+  phases.local.spent(completionPhase === 'local' ? localMs + completionMs : localMs)
+  if (completionPhase === 'commit') phases.commit.spent(completionMs)
+  else if (completionPhase === 'remote') phases.remote.spent(completionMs)
   if (parkedMs > 0) phases.remote.spent(parkedMs)
   api.requestSize.observe(column(6))
   if (column(7) > 0) api.responseSize.observe(column(7))
   const [goodCount, badCount] = [column(8), column(9)]
-  api.level?.available.good.add(goodCount)
-  api.level?.available.bad.add(badCount)
+  api.sli?.available.good.add(goodCount)
+  api.sli?.available.bad.add(badCount)
   // A response without nested results counts as one result.
   api.results.good.add(goodCount + badCount === 0 ? 1 : goodCount)
   api.results.bad.add(badCount)
 }
 
-function judgeTime(api: ApiCells, request: RequestTrack, limits: RequestLimits): void {
-  const ownMs = ownMsOf(request, api.restPhase)
-  if (ownMs > limits['slow.request.ms']) api.slow.add(1)
-  if (api.level === null || isFromBroker(request)) return
-  if (!api.isRefused) api.level.latency.observe(Math.max(0, ownMs) / 1000)
-  const { good, bad } = api.level.fast
-  if (ownMs <= api.level.goodMs(limits)) good.add(1)
+function recordLatency(api: ApiCells, request: RequestTrack, limits: RequestLimits): void {
+  const activeMs = activeMsOf(request, api.completionPhase)
+  if (activeMs > limits['slow.request.ms']) api.slow.add(1)
+  if (api.sli === null || isFromBroker(request)) return
+  if (!api.isRejected) api.sli.latency.observe(Math.max(0, activeMs) / 1000)
+  const { good, bad } = api.sli.fast
+  if (activeMs <= api.sli.thresholdMs(limits)) good.add(1)
   else bad.add(1)
 }
 
 /** JoinGroup and SyncGroup wait until their response is ready. A long poll's wait excludes the read that follows. */
 function reportWait(waits: WaitProbe, api: ApiCells, request: RequestTrack): void {
-  if (api.waitsAs === null) return
+  if (api.waitOperation === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
   const waitedMs = readyMs - handledMs
-  if (waitResult !== null) waits.waited(api.waitsAs, api.waitsAs === 'produce' ? waitedMs : parkedMs, waitResult)
-  else if (api.restPhase === 'remote' && waitedMs > 0) {
-    waits.waited(api.waitsAs, waitedMs, api.firstError === 0 ? 'satisfied' : 'expired')
+  if (waitResult !== null)
+    waits.waited(api.waitOperation, api.waitOperation === 'produce' ? waitedMs : parkedMs, waitResult)
+  else if (api.completionPhase === 'remote' && waitedMs > 0) {
+    waits.waited(api.waitOperation, waitedMs, api.firstError === 0 ? 'satisfied' : 'expired')
   }
 }
 
-function levelOf(cells: BrokerMetrics['cells'], name: string): Level | null {
+function sliCellsOf(cells: BrokerMetrics['cells'], name: string): SliCells | null {
   if (name !== 'Produce' && name !== 'Fetch') return null
   const isProduce = name === 'Produce'
   const stem = isProduce ? 'produce' : 'fetch'
@@ -327,17 +328,17 @@ function levelOf(cells: BrokerMetrics['cells'], name: string): Level | null {
     latency: isProduce ? cells.produceLatency : cells.consumeLatency,
     available: pair(`${stem}_availability`),
     fast: pair(`${stem}_latency`),
-    goodMs: isProduce ? limits => limits['slo.produce.latency.ms'] : limits => limits['slo.fetch.latency.ms']
+    thresholdMs: isProduce ? limits => limits['slo.produce.latency.ms'] : limits => limits['slo.fetch.latency.ms']
   }
 }
 
-const ROWS = 256
+const BUFFERED_ROWS = 256
 
 /**
  * Updating a dozen metrics per request misses the CPU cache for each of them. Rows are contiguous in memory, and while
  * a batch is flushed, the metrics stay in the cache from one row to the next.
  */
-export class NumberRows {
+export class MeasurementBuffer {
   /** The buffered rows. `next` returns the index at which to write a row. */
   readonly numbers: Float64Array
   readonly #width: number
@@ -345,7 +346,7 @@ export class NumberRows {
   #end = 0
 
   constructor(width: number, count: (numbers: Float64Array, at: number) => void) {
-    this.numbers = new Float64Array(ROWS * width)
+    this.numbers = new Float64Array(BUFFERED_ROWS * width)
     this.#width = width
     this.#count = count
   }
@@ -376,14 +377,14 @@ export interface WaitProbe {
 export const SILENT_WAIT_PROBE: WaitProbe = { waited() {} }
 
 /** A request of these APIs that is still in flight between two event loop turns counts as delayed. */
-const APIS: Record<WaitOperation, string> = {
+const API_OF_WAIT: Record<WaitOperation, string> = {
   produce: 'Produce',
   fetch: 'FetchConsumer',
   share_fetch: 'ShareFetch',
   join: 'JoinGroup',
   sync: 'SyncGroup'
 }
-const OPERATIONS = Object.keys(APIS) as WaitOperation[]
+const OPERATIONS = Object.keys(API_OF_WAIT) as WaitOperation[]
 
 interface WaitCells {
   readonly wait: Histogram
@@ -391,10 +392,13 @@ interface WaitCells {
   readonly expired: Counter
 }
 
-type InPartition = { readonly fetch: number; readonly produce: number }
+type PartitionWaitCounts = { readonly fetch: number; readonly produce: number }
 
 /** Reports delayed requests. `inPartitions` yields the number of requests that wait on each partition. */
-export function bindWaits(metrics: BrokerMetrics, inPartitions: () => Iterable<InPartition> = () => []): WaitProbe {
+export function bindWaits(
+  metrics: BrokerMetrics,
+  inPartitions: () => Iterable<PartitionWaitCounts> = () => []
+): WaitProbe {
   const { cells } = metrics
   const by = Object.fromEntries(
     OPERATIONS.map(operation => [
@@ -408,9 +412,9 @@ export function bindWaits(metrics: BrokerMetrics, inPartitions: () => Iterable<I
   ) as Record<WaitOperation, WaitCells>
   metrics.beforeRender(() => {
     for (const operation of OPERATIONS) {
-      cells.purgatorySize.child(operation).set(cells.requestsInFlight.child(APIS[operation]).value)
+      cells.purgatorySize.child(operation).set(cells.requestsInFlight.child(API_OF_WAIT[operation]).value)
     }
-    showKeys(metrics, inPartitions())
+    collectWatchKeys(metrics, inPartitions())
   })
   return {
     waited(operation, waitedMs, result) {
@@ -421,7 +425,7 @@ export function bindWaits(metrics: BrokerMetrics, inPartitions: () => Iterable<I
   }
 }
 
-function showKeys({ cells }: BrokerMetrics, inPartitions: Iterable<InPartition>): void {
+function collectWatchKeys({ cells }: BrokerMetrics, inPartitions: Iterable<PartitionWaitCounts>): void {
   const keys = { fetch: 0, produce: 0 }
   for (const { fetch, produce } of inPartitions) {
     keys.fetch += fetch

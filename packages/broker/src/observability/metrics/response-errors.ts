@@ -4,7 +4,7 @@ import { type ErrorName, errorByCode, type FieldSpec } from '@streambus/protocol
 /** 'server': the broker is at fault. 'retriable': clients recover by retrying. 'client': all other errors. */
 export type ErrorClass = 'server' | 'client' | 'retriable'
 
-const SERVER: ReadonlySet<ErrorName> = new Set([
+const SERVER_ERRORS: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_SERVER_ERROR',
   'KAFKA_STORAGE_ERROR',
   'REQUEST_TIMED_OUT',
@@ -15,26 +15,26 @@ const SERVER: ReadonlySet<ErrorName> = new Set([
 ] satisfies ErrorName[])
 
 /** Kafka does not mark these errors as retriable, but they are a normal part of the group protocol. */
-const SETTLED_BY_CLIENTS: ReadonlySet<ErrorName> = new Set([
+const GROUP_PROTOCOL_ERRORS: ReadonlySet<ErrorName> = new Set([
   'REBALANCE_IN_PROGRESS',
   'MEMBER_ID_REQUIRED'
 ] satisfies ErrorName[])
 
 /** CORRUPT_MESSAGE is retriable, but it is the producer's fault. */
-const CLIENT: ReadonlySet<ErrorName> = new Set(['CORRUPT_MESSAGE'] satisfies ErrorName[])
+const CLIENT_ERRORS: ReadonlySet<ErrorName> = new Set(['CORRUPT_MESSAGE'] satisfies ErrorName[])
 
 export function classOf(code: number): { readonly name: string; readonly errorClass: ErrorClass } {
   const { name, retriable } = errorByCode(code)
-  if (SERVER.has(name)) return { name, errorClass: 'server' }
-  if (CLIENT.has(name)) return { name, errorClass: 'client' }
-  return { name, errorClass: retriable || SETTLED_BY_CLIENTS.has(name) ? 'retriable' : 'client' }
+  if (SERVER_ERRORS.has(name)) return { name, errorClass: 'server' }
+  if (CLIENT_ERRORS.has(name)) return { name, errorClass: 'client' }
+  return { name, errorClass: retriable || GROUP_PROTOCOL_ERRORS.has(name) ? 'retriable' : 'client' }
 }
 
 /** Receives each error code of a response. `isNested` is false for the top-level code. */
 export type ErrorVisitor = (code: number, isNested: boolean) => void
 
 /** Visits the error codes of a response. Fields may be missing, as the encoders allow. */
-export type ErrorWalk = (answer: object, visit: ErrorVisitor) => void
+export type ErrorWalk = (response: object, visit: ErrorVisitor) => void
 
 type Struct = Readonly<Record<string, unknown>>
 type Step = (struct: Struct, visit: ErrorVisitor) => void
@@ -42,7 +42,7 @@ type Step = (struct: Struct, visit: ErrorVisitor) => void
 /** Compiles a response schema into a function that visits only the fields that contain error codes. */
 export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
   const step = compile(fields, false)
-  return step === null ? () => {} : (answer, visit) => step(answer as Struct, visit)
+  return step === null ? () => {} : (response, visit) => step(response as Struct, visit)
 }
 
 function compile(fields: readonly FieldSpec[], isNested: boolean): Step | null {

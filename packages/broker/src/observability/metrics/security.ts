@@ -10,14 +10,14 @@ import { clientText, type Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import type { Telemetry } from '../telemetry.ts'
 
-export interface AuthenticationReports {
+export interface AuthenticationSinks {
   readonly log: Log
   readonly repeated: RepeatedLines
   readonly audit: AuditEvents | null
 }
 
 /** The connection that is authenticating. */
-export interface Visitor {
+export interface AuthenticatingClient {
   readonly listener: string
   readonly host: string
   readonly connectionId: number
@@ -33,10 +33,10 @@ export function bindScramUsers(metrics: BrokerMetrics, count: () => number): voi
 /** Creates the probe for one connection of a SASL listener. */
 export function bindAuthentication(
   { cells }: BrokerMetrics,
-  { log, repeated, audit }: AuthenticationReports,
-  { listener, host, connectionId, isUser }: Visitor
+  { log, repeated, audit }: AuthenticationSinks,
+  { listener, host, connectionId, isUser }: AuthenticatingClient
 ): AuthenticationProbe {
-  const who = { listener, client_host: host, connection_id: connectionId }
+  const clientFields = { listener, client_host: host, connection_id: connectionId }
   const count = (mechanism: string, result: 'success' | 'failure', tookMs: number, isAgain: boolean): void => {
     cells.authenticationAttempts.add(1)
     cells.saslAuthentications.child(listener, mechanism, result).add(1)
@@ -47,14 +47,20 @@ export function bindAuthentication(
     succeeded(mechanism, user, { tookMs, isAgain }) {
       count(mechanism, 'success', tookMs, isAgain)
       if (!log.isEnabled('debug')) return
-      log.debug('client authenticated', { event: 'authenticated', ...who, mechanism, user: clientText(user) })
+      log.debug('client authenticated', { event: 'authenticated', ...clientFields, mechanism, user: clientText(user) })
     },
     failed(mechanism, { reason, user, message }, { tookMs, isAgain }) {
       count(mechanism, 'failure', tookMs, isAgain)
       cells.authenticationFailures.add(1)
       cells.saslFailures.child(mechanism, reason).add(1)
       const named = user === null ? {} : { user: clientText(user) }
-      const fields = { event: 'authentication_failed', ...who, mechanism, ...named, reason: clientText(message) }
+      const fields = {
+        event: 'authentication_failed',
+        ...clientFields,
+        mechanism,
+        ...named,
+        reason: clientText(message)
+      }
       const line = { log, level: 'warn', message: 'authentication failed', fields } as const
       repeated.remind(`authentication ${host} ${reason} ${user ?? ''}`, line)
       const isKnown = user !== null && isUser(user)
@@ -64,31 +70,31 @@ export function bindAuthentication(
   }
 }
 
-export interface AuthorizationReports {
+export interface AuthorizationSinks {
   readonly log: Log
   readonly repeated: RepeatedLines
   readonly image: Pick<MetadataImage, 'acls'>
 }
 
 /** A denial is logged once a minute for each combination of principal, host, operation and resource. */
-export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationReports): AccessProbe {
+export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationSinks): AccessProbe {
   const { cells } = metrics
   metrics.beforeRender(() => cells.acls.set(image.acls.size))
   const counters = new WeakMap<Judgement, Counter>()
-  const counterOf = (judgement: Judgement): Counter => {
-    const { operation, type, decision } = judgement
-    const words = [operation.toLowerCase(), type.toLowerCase(), decision.isAllowed ? 'allowed' : 'denied'] as const
-    const counter = cells.authorizationDecisions.child(...words)
-    counters.set(judgement, counter)
+  const counterOf = (authorization: Judgement): Counter => {
+    const { operation, type, decision } = authorization
+    const labels = [operation.toLowerCase(), type.toLowerCase(), decision.isAllowed ? 'allowed' : 'denied'] as const
+    const counter = cells.authorizationDecisions.child(...labels)
+    counters.set(authorization, counter)
     return counter
   }
   return {
-    decided(judgement) {
+    decided(authorization) {
       cells.authorizationChecks.add(1)
-      ;(counters.get(judgement) ?? counterOf(judgement)).add(1)
-      if (judgement.decision.isAllowed) return
+      ;(counters.get(authorization) ?? counterOf(authorization)).add(1)
+      if (authorization.decision.isAllowed) return
       cells.authorizationDenials.add(1)
-      const { session, operation, type, name, decision } = judgement
+      const { session, operation, type, name, decision } = authorization
       const { principal, host } = session
       const fields = {
         event: 'access_denied',
@@ -137,12 +143,12 @@ export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): T
   }
 }
 
-const NAMES = ['produce', 'fetch', 'request', 'controller'] as const
+const QUOTA_TYPES = ['produce', 'fetch', 'request', 'controller'] as const
 
 export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaProbe {
   const { cells } = metrics
-  const times = new Map(NAMES.map(name => [name, cells.quotaThrottle.child(name)]))
-  const counts = new Map(NAMES.map(name => [name, cells.quotaThrottled.child(name)]))
+  const times = new Map(QUOTA_TYPES.map(name => [name, cells.quotaThrottle.child(name)]))
+  const counts = new Map(QUOTA_TYPES.map(name => [name, cells.quotaThrottled.child(name)]))
   metrics.beforeRender(() => cells.quotas.set(image.quotas.size))
   return {
     throttled(quota, durationMs) {
@@ -157,13 +163,13 @@ export function accessProbe({
   metrics,
   audit,
   ...reports
-}: AuthorizationReports & { readonly metrics: BrokerMetrics; readonly audit: AccessProbe | null }): AccessProbe {
+}: AuthorizationSinks & { readonly metrics: BrokerMetrics; readonly audit: AccessProbe | null }): AccessProbe {
   const probe = bindAuthorization(metrics, reports)
   if (audit === null) return probe
   return {
-    decided(judgement) {
-      probe.decided(judgement)
-      audit.decided(judgement)
+    decided(authorization) {
+      probe.decided(authorization)
+      audit.decided(authorization)
     }
   }
 }

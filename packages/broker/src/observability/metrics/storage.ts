@@ -75,7 +75,7 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
         log.error(message, fields)
       } else log.warn('log recovery truncated the bytes after the last valid batch and saved them in a file', fields)
     },
-    ...bindDamage(cells, log, repeated),
+    ...bindCorruption(cells, log, repeated),
     diskFull(path) {
       const message = 'the disk is full: writes are rejected, reads continue; free space or shorten retention'
       repeated.remind(`disk-full ${path}`, { log, level: 'error', message, fields: { event: 'disk_full', path } })
@@ -83,7 +83,7 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
   }
 }
 
-function bindDamage(
+function bindCorruption(
   cells: Cells,
   log: Log,
   repeated: RepeatedLines
@@ -178,10 +178,10 @@ export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSou
 /** Reports stalled and full disks. Every series starts at zero. */
 export function bindDisks(
   { cells }: BrokerMetrics,
-  operator: { readonly log: Log; readonly repeated: RepeatedLines },
+  sinks: { readonly log: Log; readonly repeated: RepeatedLines },
   directories: readonly string[]
 ): DiskWatchProbe {
-  const { log, repeated } = operator
+  const { log, repeated } = sinks
   for (const path of directories) {
     cells.logDirectoryStalls.child(path)
     cells.logDirectorySyncRunning.child(path)
@@ -190,7 +190,7 @@ export function bindDisks(
   }
   // The reason `full` covers two states: the disk reserve is in use, or writes fail.
   const full = new Map<string, { isRefused: boolean; isFailing: boolean }>()
-  const showFull = (path: string, change: { isRefused?: boolean; isFailing?: boolean }): void => {
+  const updateFullGauge = (path: string, change: { isRefused?: boolean; isFailing?: boolean }): void => {
     const state = { isRefused: false, isFailing: false, ...full.get(path), ...change }
     full.set(path, state)
     cells.logDirectoryRefusing.child(path, 'full').set(state.isRefused || state.isFailing ? 1 : 0)
@@ -223,12 +223,12 @@ export function bindDisks(
       else log.warn(warning, { event: 'disk_space_low', log_dir: path })
     },
     fullRefusal(path, refusal) {
-      showFull(path, { isRefused: refusal !== null })
+      updateFullGauge(path, { isRefused: refusal !== null })
       if (refusal === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
       else log.error(refusal, { event: 'disk_full', log_dir: path })
     },
     writesFailing(path, failing) {
-      showFull(path, { isFailing: failing !== null })
+      updateFullGauge(path, { isFailing: failing !== null })
       if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
       else log.error(failing, { event: 'disk_full', log_dir: path })
     },
@@ -301,8 +301,8 @@ function removedCounter(family: BrokerMetrics['cells']['compactionRecordsRemoved
     aborted.add(abortedDropped)
     marker.add(markersDropped)
     keyless.add(keylessDropped)
-    const named = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
-    superseded.add(Math.max(0, recordsRead - recordsKept - named))
+    const withOtherReason = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
+    superseded.add(Math.max(0, recordsRead - recordsKept - withOtherReason))
   }
 }
 

@@ -6,26 +6,26 @@
 export class TopicSlots {
   readonly #limit: () => number
   readonly #isInternal: (topic: string) => boolean
-  readonly #choice: TopicChoice | null
+  readonly #filter: TopicFilter | null
   readonly #taken = new Set<string>()
-  #edition = 0
+  #generation = 0
 
   /** `limit` returns `metrics.topics.max`. Internal topics never get a slot. A null filter admits all others. */
-  constructor(limit: () => number, isInternal: (topic: string) => boolean, choice: TopicChoice | null = null) {
+  constructor(limit: () => number, isInternal: (topic: string) => boolean, filter: TopicFilter | null = null) {
     this.#limit = limit
     this.#isInternal = isInternal
-    this.#choice = choice
+    this.#filter = filter
   }
 
   /** Incremented when the filter changes. Callers must then claim their slots again. */
-  get edition(): number {
-    return this.#edition
+  get generation(): number {
+    return this.#generation
   }
 
   /** True when the topic has a slot, or gets one now. */
   claim(topic: string): boolean {
     if (this.#taken.has(topic)) return true
-    if (this.#taken.size >= this.#limit() || this.isLeftOut(topic)) return false
+    if (this.#taken.size >= this.#limit() || this.isExcluded(topic)) return false
     this.#taken.add(topic)
     return true
   }
@@ -39,15 +39,15 @@ export class TopicSlots {
   }
 
   /** Whether the topic is internal or filtered out, as opposed to beyond the limit. */
-  isLeftOut(topic: string): boolean {
-    return this.#isInternal(topic) || this.#choice?.has(topic) === false
+  isExcluded(topic: string): boolean {
+    return this.#isInternal(topic) || this.#filter?.has(topic) === false
   }
 
   /** Applies a changed filter. Returns the topics that have lost their slots. */
-  revise(): readonly string[] {
-    if (this.#choice?.renew() !== true) return []
-    this.#edition++
-    const lost = [...this.#taken].filter(topic => this.isLeftOut(topic))
+  reloadFilter(): readonly string[] {
+    if (this.#filter?.reload() !== true) return []
+    this.#generation++
+    const lost = [...this.#taken].filter(topic => this.isExcluded(topic))
     for (const topic of lost) this.#taken.delete(topic)
     return lost
   }
@@ -57,21 +57,21 @@ interface Pattern {
   matches(name: string): boolean
 }
 
-export interface ChoiceTexts {
+export interface FilterSettings {
   /** `metrics.topics.include` and `metrics.topics.exclude`. Each pattern must match the whole name. */
   readonly include: string
   readonly exclude: string
 }
 
-export class TopicChoice {
-  readonly #texts: () => ChoiceTexts
+export class TopicFilter {
+  readonly #texts: () => FilterSettings
   readonly #compile: (text: string) => Pattern
-  #current: ChoiceTexts
+  #current: FilterSettings
   #include: Pattern
   #exclude: Pattern
 
   /** `texts` returns the current settings. `compile` must accept every pattern that the settings accept. */
-  constructor(texts: () => ChoiceTexts, compile: (text: string) => Pattern) {
+  constructor(texts: () => FilterSettings, compile: (text: string) => Pattern) {
     this.#texts = texts
     this.#compile = compile
     const { include, exclude } = texts()
@@ -86,7 +86,7 @@ export class TopicChoice {
   }
 
   /** Recompiles the patterns if their settings have changed, and returns whether they have. */
-  renew(): boolean {
+  reload(): boolean {
     const { include, exclude } = this.#texts()
     if (include === this.#current.include && exclude === this.#current.exclude) return false
     this.#include = this.#compile(include)

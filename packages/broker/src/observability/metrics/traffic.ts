@@ -8,7 +8,7 @@ import type { PartitionProbe, TopicProbe } from '../../replica/partition-probe.t
 import type { TopicSlots } from './topic-slots.ts'
 
 /** The `reason` label for each batch validation error. */
-const INVALID: Partial<Record<ErrorName, string>> = {
+const INVALID_BATCH_REASONS: Partial<Record<ErrorName, string>> = {
   CORRUPT_MESSAGE: 'corrupt',
   INVALID_RECORD: 'invalid_record',
   INVALID_TIMESTAMP: 'timestamp',
@@ -31,9 +31,9 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   }
   const shared = new SharedCells(cells)
   return {
-    forTopic: name => new BoundTopic({ shared, series, slots }, name),
-    produceHandled(asked) {
-      const counter = acks.get(asked) ?? otherAcks
+    forTopic: name => new TopicMetrics({ shared, series, slots }, name),
+    produceHandled(requested) {
+      const counter = acks.get(requested) ?? otherAcks
       counter.value++
     },
     fetchHandled(isEmpty, isInSession = false) {
@@ -54,18 +54,18 @@ class SharedCells {
     this.cells = cells
     this.batches = Object.fromEntries(CODEC_NAMES.map(codec => [codec, cells.produceBatches.child(codec)]))
     this.invalid = Object.fromEntries(
-      Object.values(INVALID).map(reason => [reason, cells.invalidRecords.child(reason)])
+      Object.values(INVALID_BATCH_REASONS).map(reason => [reason, cells.invalidRecords.child(reason)])
     )
   }
 }
 
-interface BoundParts {
+interface TopicMetricsOptions {
   readonly shared: SharedCells
   readonly series: TopicSeries
   readonly slots: TopicSlots
 }
 
-class BoundTopic implements TopicProbe {
+class TopicMetrics implements TopicProbe {
   readonly #shared: SharedCells
   readonly #series: TopicSeries
   readonly #slots: TopicSlots
@@ -73,10 +73,10 @@ class BoundTopic implements TopicProbe {
   /** Null until the topic has traffic, so that an idle topic takes no slot from a busy one. */
   #own: TopicCells | null = null
   /** The generation of TopicSlots in which `#own` was looked up. */
-  #edition = 0
-  #isGone = false
+  #generation = 0
+  #isDeleted = false
 
-  constructor({ shared, series, slots }: BoundParts, name: string) {
+  constructor({ shared, series, slots }: TopicMetricsOptions, name: string) {
     this.#shared = shared
     this.#series = series
     this.#slots = slots
@@ -105,7 +105,7 @@ class BoundTopic implements TopicProbe {
 
   rejected(error: string, bytes: number): void {
     const { cells, invalid } = this.#shared
-    const reason = (INVALID as Readonly<Record<string, string>>)[error]
+    const reason = (INVALID_BATCH_REASONS as Readonly<Record<string, string>>)[error]
     if (reason !== undefined) invalid[reason]?.add(1)
     if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER') cells.producerOutOfOrder.value++
     if (error === 'INVALID_PRODUCER_EPOCH') cells.producersFenced.value++
@@ -141,14 +141,14 @@ class BoundTopic implements TopicProbe {
 
   gone(): void {
     this.#series.end(this.#name)
-    this.#isGone = true
+    this.#isDeleted = true
     this.#own = this.#series.other()
   }
 
   #topic(): TopicCells {
-    if (this.#own !== null && this.#edition === this.#slots.edition) return this.#own
-    this.#edition = this.#slots.edition
-    return (this.#own = this.#isGone ? this.#series.other() : this.#series.cellsOf(this.#name))
+    if (this.#own !== null && this.#generation === this.#slots.generation) return this.#own
+    this.#generation = this.#slots.generation
+    return (this.#own = this.#isDeleted ? this.#series.other() : this.#series.cellsOf(this.#name))
   }
 }
 
@@ -206,7 +206,7 @@ export class TopicSeries {
   /** The topic's own counters if it gets a slot, otherwise those of `__other__`. */
   cellsOf(topic: string): TopicCells {
     if (this.#slots.claim(topic)) return new TopicCells(this.#cells, topic)
-    if (!this.#slots.isLeftOut(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
+    if (!this.#slots.isExcluded(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
     return this.other()
   }
 
@@ -217,13 +217,13 @@ export class TopicSeries {
   /** Removes the series of a deleted topic. */
   end(topic: string): void {
     this.#slots.release(topic)
-    foldTopic(this.#cells, topic)
+    mergeIntoOther(this.#cells, topic)
   }
 }
 
 /** Removes the topic's counters and adds their values to `__other__`. */
-export function foldTopic(cells: Cells, topic: string): void {
-  for (const family of topicCounters(cells)) family.evict(topic, (rest, its) => rest.add(its.value))
+export function mergeIntoOther(cells: Cells, topic: string): void {
+  for (const family of topicCounters(cells)) family.evict(topic, (rest, evicted) => rest.add(evicted.value))
 }
 
 function topicCounters(cells: Cells): readonly Family<Counter>[] {

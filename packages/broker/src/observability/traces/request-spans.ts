@@ -107,7 +107,7 @@ function attributesOf(apiName: string, track: RequestTrack, subject: RequestSubj
 }
 
 /** The subject of a request that names no topic or group. */
-export const NOTHING: RequestSubject = {
+export const NO_SUBJECT: RequestSubject = {
   topic: null,
   partition: -1,
   offset: -1,
@@ -137,7 +137,7 @@ interface TopicShape {
 }
 
 /** The fields that are read from a decoded request of any API. */
-interface Shape {
+interface RequestShape {
   readonly groupId?: string
   readonly topicData?: readonly TopicShape[]
   readonly topics?: readonly TopicShape[] | null
@@ -145,14 +145,14 @@ interface Shape {
 
 /** Extracts the topic, partition and group. Reads no record bytes, so it is safe after the buffer was released. */
 export function namesOf(request: object, topicNames: TopicNames): RequestSubject {
-  const { groupId = null, topicData, topics } = request as Shape
+  const { groupId = null, topicData, topics } = request as RequestShape
   const [first, second] = topicData ?? topics ?? []
-  if (first === undefined) return groupId === null ? NOTHING : { ...NOTHING, groupId }
+  if (first === undefined) return groupId === null ? NO_SUBJECT : { ...NO_SUBJECT, groupId }
   const name = first.topic || first.name || first.topicName || topicNames(first.topicId ?? '') || null
   const [part, other] = first.partitionData ?? first.partitions ?? []
-  const isOnly = second === undefined && other === undefined && typeof part === 'object'
-  const partition = isOnly ? (part.index ?? part.partition ?? part.partitionIndex ?? -1) : -1
-  return { ...NOTHING, topic: name, partition, offset: isOnly ? (part.fetchOffset ?? -1) : -1, groupId }
+  const hasOnePartition = second === undefined && other === undefined && typeof part === 'object'
+  const partition = hasOnePartition ? (part.index ?? part.partition ?? part.partitionIndex ?? -1) : -1
+  return { ...NO_SUBJECT, topic: name, partition, offset: hasOnePartition ? (part.fetchOffset ?? -1) : -1, groupId }
 }
 
 /**
@@ -161,7 +161,7 @@ export function namesOf(request: object, topicNames: TopicNames): RequestSubject
  */
 export function subjectOf(request: object, topicNames: TopicNames): RequestSubject {
   const names = namesOf(request, topicNames)
-  const { topicData } = request as Shape
+  const { topicData } = request as RequestShape
   if (topicData === undefined) return names
   let messageCount = 0
   let link: TraceContext | null = null
@@ -175,7 +175,7 @@ export function subjectOf(request: object, topicNames: TopicNames): RequestSubje
   return { ...names, messageCount, link }
 }
 
-interface AnswerShape {
+interface ResponseShape {
   readonly responses?: readonly {
     readonly partitionResponses?: readonly { readonly errorCode?: number; readonly baseOffset?: number }[]
     readonly partitions?: readonly { readonly records?: Buffer | ByteSource | null }[]
@@ -186,12 +186,12 @@ interface AnswerShape {
  * For a request with one partition, adds the produced batch's offset or the number of fetched records. The response
  * buffers must still be valid.
  */
-export function withAnswer(subject: RequestSubject, answer: object): RequestSubject {
+export function withResponse(subject: RequestSubject, response: object): RequestSubject {
   if (subject.partition < 0) return subject
-  const [response] = (answer as AnswerShape).responses ?? []
-  const [produced] = response?.partitionResponses ?? []
+  const [topicResponse] = (response as ResponseShape).responses ?? []
+  const [produced] = topicResponse?.partitionResponses ?? []
   if (produced !== undefined) return { ...subject, offset: produced.errorCode ? -1 : (produced.baseOffset ?? -1) }
-  const [fetched] = response?.partitions ?? []
+  const [fetched] = topicResponse?.partitions ?? []
   if (fetched === undefined || fetched.records === undefined) return subject
   // Records that are read from the file while the response is sent cannot be counted yet.
   if (fetched.records !== null && !Buffer.isBuffer(fetched.records)) return subject

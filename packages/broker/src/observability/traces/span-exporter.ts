@@ -11,7 +11,7 @@ export interface SpanSink {
   /** Returns false if the queue is full, in which case all these spans are dropped. */
   emit(spans: readonly SpanSpec[], ids: SpanIds): boolean
   /** Counts spans that were skipped because of the rate limit. */
-  leaveOut(count: number): void
+  countSkipped(count: number): void
   /** Exports the queued spans. Those that remain after `graceMs` count as failed. */
   close(graceMs: number): Promise<void>
 }
@@ -45,13 +45,13 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   const queue = new SpanQueue(probe)
   const exporter = await openCollector(options.endpoint, count => queue.send(count, clock))
   // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the broker's own attributes.
-  const said = resources.detectResources({ detectors: [resources.envDetector] })
+  const fromEnvironment = resources.detectResources({ detectors: [resources.envDetector] })
   const toLink = ({ traceId, spanId, isSampled }: TraceContext): Link => ({
     context: { traceId, spanId, traceFlags: isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE, isRemote: true }
   })
   const ids = new PresetIds()
   const provider = new sdk.TracerProvider({
-    resource: resources.resourceFromAttributes(options.resource).merge(said),
+    resource: resources.resourceFromAttributes(options.resource).merge(fromEnvironment),
     idGenerator: ids,
     sampler: new sdk.AlwaysOnSampler(),
     spanProcessors: [
@@ -66,7 +66,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   const tracer = provider.getTracer('streambus', options.version)
   return {
     emit(specs, { traceId, spanIds }) {
-      if (!queue.enter(specs.length)) return false
+      if (!queue.tryReserve(specs.length)) return false
       const zeroMs = clock.wallMs() - clock.monotonicMs()
       let parent = ROOT_CONTEXT
       for (const [i, { name, startMs, endMs, attributes, links, error }] of specs.entries()) {
@@ -87,7 +87,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
       }
       return true
     },
-    leaveOut: count => probe.leftOut(count),
+    countSkipped: count => probe.leftOut(count),
     async close(graceMs) {
       // Export failures have already been reported to the probe, batch by batch.
       const sent = provider.shutdown().catch(() => {})
@@ -134,7 +134,7 @@ export interface SpanProbe {
   /** The number of spans that are queued or being exported. */
   waiting(count: number): void
   /** The export of one batch has succeeded or failed. */
-  exportEnded(durationMs: number, isTaken: boolean): void
+  exportEnded(durationMs: number, isAccepted: boolean): void
 }
 
 /** The capacity of the export queue: about 8 MB, or several seconds of slow and failed requests at the rate limit. */
@@ -150,7 +150,7 @@ export class SpanQueue {
     this.#probe = probe
   }
 
-  enter(count: number): boolean {
+  tryReserve(count: number): boolean {
     if (this.#isClosed || this.#waiting + count > SPANS_WAITING_MAX) {
       this.#probe.dropped(count)
       return false
@@ -160,14 +160,14 @@ export class SpanQueue {
   }
 
   /** Starts timing the export of a batch. Returns the callback for its result. */
-  send(count: number, clock: Pick<Clock, 'monotonicMs'>): Sent {
+  send(count: number, clock: Pick<Clock, 'monotonicMs'>): ExportCallback {
     const startedMs = clock.monotonicMs()
-    return (taken, error) => {
-      this.#probe.exportEnded(clock.monotonicMs() - startedMs, taken === count)
+    return (accepted, error) => {
+      this.#probe.exportEnded(clock.monotonicMs() - startedMs, accepted === count)
       if (this.#isClosed) return
       this.#setWaiting(this.#waiting - count)
-      if (taken > 0) this.#probe.exported(taken)
-      if (taken < count) this.#probe.failed(count - taken, error)
+      if (accepted > 0) this.#probe.exported(accepted)
+      if (accepted < count) this.#probe.failed(count - accepted, error)
     }
   }
 
@@ -193,7 +193,7 @@ const TIMEOUT_MS = 10_000
 const NOT_FOUND = 404
 
 /** Receives the result of one export: the number of accepted spans, and why the others were rejected. */
-export type Sent = (taken: number, error: Error | null) => void
+export type ExportCallback = (accepted: number, error: Error | null) => void
 
 /**
  * The URLs to try, in order. As in every OpenTelemetry SDK, the endpoint is a base URL. Operators sometimes configure
@@ -209,7 +209,7 @@ export function addressesOf(endpoint: string): readonly string[] {
 }
 
 /** `begin` is called for each batch, and returns the callback for that batch's result. */
-export async function openCollector(endpoint: string, begin: (count: number) => Sent): Promise<SpanExporter> {
+export async function openCollector(endpoint: string, begin: (count: number) => ExportCallback): Promise<SpanExporter> {
   const [{ OTLPExporterBase: Exporter }, http, { ProtobufTraceSerializer, TraceExporterMetricsHelper }] =
     await Promise.all([
       import('@opentelemetry/otlp-exporter-base'),
@@ -217,16 +217,16 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
       import('@opentelemetry/otlp-transformer')
     ])
   // The exporter reports a partial success as a success, so the rejected spans are read from the response.
-  let refusal: { readonly count: number; readonly message: string } | null = null
+  let rejected: { readonly count: number; readonly message: string } | null = null
   const serializer: typeof ProtobufTraceSerializer = {
     serializeRequest: spans => ProtobufTraceSerializer.serializeRequest(spans),
     deserializeResponse(bytes) {
-      const answer = ProtobufTraceSerializer.deserializeResponse(bytes)
-      const { rejectedSpans, errorMessage } = answer.partialSuccess ?? {}
+      const response = ProtobufTraceSerializer.deserializeResponse(bytes)
+      const { rejectedSpans, errorMessage } = response.partialSuccess ?? {}
       // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- an int64 is a string in OTLP JSON
       const count = Number(rejectedSpans ?? 0)
-      refusal = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
-      return answer
+      rejected = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
+      return response
     }
   }
   const exporterFor = (url: string): OTLPExporterBase<ReadableSpan[]> => {
@@ -245,14 +245,14 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
       const attempt = (index: number): void => {
         exporters[index]?.export(spans, result => {
           const failure: OTLPExporterError | undefined = result.error
-          const isElsewhere = failure?.code === NOT_FOUND
-          if (isElsewhere && index + 1 < exporters.length) {
+          const isNotFound = failure?.code === NOT_FOUND
+          if (isNotFound && index + 1 < exporters.length) {
             current = index + 1
             attempt(current)
             return
           }
-          const { count, message } = refusal ?? { count: 0, message: '' }
-          refusal = null
+          const { count, message } = rejected ?? { count: 0, message: '' }
+          rejected = null
           // oxlint-disable-next-line typescript/no-unsafe-enum-comparison -- the enum is in an optional dependency
           if (result.code !== 0) sent(0, result.error ?? null)
           else sent(spans.length - count, count === 0 ? null : new Error(message))

@@ -64,9 +64,9 @@ function bindExports({ cells }: BrokerMetrics): Pick<SpanProbe, 'waiting' | 'exp
   const errors = cells.otelExportErrors.child(SIGNAL)
   return {
     waiting: count => queue.set(count),
-    exportEnded(durationMs, isTaken) {
+    exportEnded(durationMs, isAccepted) {
       duration.observe(durationMs / 1000)
-      if (!isTaken) errors.add(1)
+      if (!isAccepted) errors.add(1)
     }
   }
 }
@@ -105,7 +105,7 @@ export class RatioSampler {
   #credit = 0
 
   /** `ratio` is between 0 and 1. */
-  takes(ratio: number): boolean {
+  admits(ratio: number): boolean {
     this.#credit += ratio
     if (this.#credit < 1) return false
     this.#credit -= 1
@@ -117,12 +117,12 @@ export class RatioSampler {
 const TRACES_PER_SECOND = 100
 
 /** Admits the first traces of each second, so that a burst of slow requests cannot overflow the export queue. */
-export class TraceBudget {
+export class TraceRateLimit {
   #secondMs = Number.NEGATIVE_INFINITY
   #left = 0
 
   /** `nowMs` is monotonic. */
-  takes(nowMs: number): boolean {
+  admits(nowMs: number): boolean {
     if (nowMs - this.#secondMs >= 1000) {
       this.#secondMs = nowMs
       this.#left = TRACES_PER_SECOND

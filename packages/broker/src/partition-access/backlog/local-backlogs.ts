@@ -16,8 +16,8 @@ import {
 } from './backlog.ts'
 import { EndOffsetHistory, StartOffsetHistory } from './offset-history.ts'
 import { RemoteAges } from './remote-ages.ts'
-import { type HeadroomQuestion, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
-import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
+import { type HeadroomInput, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
+import { UnreadAges, type UnreadQuery } from './unread-ages.ts'
 
 /** Work per event-loop turn. A log read that has started finishes in its turn. */
 const SLICE_MS = 5
@@ -51,7 +51,7 @@ interface History {
   readonly starts: StartOffsetHistory
 }
 
-interface Search extends UnreadQuestion<Unread> {
+interface Search extends UnreadQuery<Unread> {
   readonly partition: Replica
 }
 
@@ -76,7 +76,7 @@ export class LocalBacklogs {
 
   /** Null for a partition that this broker does not lead. */
   bounds(id: PartitionId): PartitionBounds | null {
-    const replica = this.#led(id)
+    const replica = this.#leaderReplica(id)
     if (replica === null) return null
     const { dataEndOffset, lastDeletion } = replica
     const nowMs = this.#options.clock.monotonicMs()
@@ -91,13 +91,13 @@ export class LocalBacklogs {
 
   /** Time until retention may delete the record at `offset`. Infinity: never. Null: unknown. */
   headroomSeconds(id: PartitionId, offset: number): number | null {
-    const replica = this.#led(id)
+    const replica = this.#leaderReplica(id)
     return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
   }
 
   /** Null for a partition that this broker does not lead. */
   lastStableOffset(id: PartitionId): number | null {
-    return this.#led(id)?.lastStableOffset ?? null
+    return this.#leaderReplica(id)?.lastStableOffset ?? null
   }
 
   /** Call every few seconds. Followers are sampled too, so that a new leader knows its partition's growth rate. */
@@ -134,9 +134,9 @@ export class LocalBacklogs {
     const budget = { leftMs: options.budgetMs }
     const backlogs: (Backlog | null)[] = []
     for (const query of queries) {
-      const replica = this.#led(query)
+      const replica = this.#leaderReplica(query)
       const steps = replica && this.#measureOne(replica, query, options.withAges, budget)
-      backlogs.push(steps && (yield* whileTrue(() => this.#led(query) === replica, steps)))
+      backlogs.push(steps && (yield* whileTrue(() => this.#leaderReplica(query) === replica, steps)))
       yield
     }
     return backlogs
@@ -236,7 +236,7 @@ export class LocalBacklogs {
     const { log, settings } = replica
     const { logStartOffset, logEndOffset, sizeBytes } = log
     const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
-    const question = (segments: readonly RetainedSegment[]): HeadroomQuestion => ({
+    const inputFor = (segments: readonly RetainedSegment[]): HeadroomInput => ({
       segments: withRemoteSegments(replica, segments),
       config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
       logStartOffset: replica.remote === null ? logStartOffset : replica.clientLogStart,
@@ -246,7 +246,7 @@ export class LocalBacklogs {
       nowMs: this.#options.retentionNowMs()
     })
     try {
-      return log.lookUp(({ all }) => retentionHeadroomSeconds(question(all)))
+      return log.lookUp(({ all }) => retentionHeadroomSeconds(inputFor(all)))
     } catch (error) {
       if (isUnreadable(error)) return null
       throw error
@@ -254,7 +254,7 @@ export class LocalBacklogs {
   }
 
   /** A new leader's high watermark may be below the previous one until its followers have fetched. */
-  #led({ topic, partition }: PartitionId): Replica | null {
+  #leaderReplica({ topic, partition }: PartitionId): Replica | null {
     const leader = this.#options.partitions.leader(topic, partition)
     return this.#isStopped || typeof leader === 'string' || !leader.isEndKnown ? null : leader.replica
   }

@@ -96,7 +96,7 @@ export class EndOffsetHistory {
   }
 }
 
-interface Mark {
+interface StartOffsetSample {
   readonly timeMs: number
   readonly logStartOffset: number
 }
@@ -106,24 +106,24 @@ const HOUR_MS = 3_600_000
 
 /** Samples the log start offset hourly for a day (up to 25 hours), to distinguish recent losses from old ones. */
 export class StartOffsetHistory {
-  #marks: readonly [Mark, ...Mark[]]
+  #samples: readonly [StartOffsetSample, ...StartOffsetSample[]]
 
   constructor(timeMs: number, logStartOffset: number) {
-    this.#marks = [{ timeMs, logStartOffset }]
+    this.#samples = [{ timeMs, logStartOffset }]
   }
 
   /** Call periodically with the wall time. A backward clock step restarts the day. */
   add(timeMs: number, logStartOffset: number): void {
-    const [first, ...later] = this.#marks
+    const [first, ...later] = this.#samples
     const last = later.at(-1) ?? first
-    if (timeMs < last.timeMs) this.#marks = [{ timeMs, logStartOffset: first.logStartOffset }]
-    else if (timeMs - last.timeMs >= HOUR_MS) this.#marks = [first, ...later, { timeMs, logStartOffset }]
-    const [, second, ...rest] = this.#marks
-    if (second !== undefined && timeMs - second.timeMs >= DAY_MS) this.#marks = [second, ...rest]
+    if (timeMs < last.timeMs) this.#samples = [{ timeMs, logStartOffset: first.logStartOffset }]
+    else if (timeMs - last.timeMs >= HOUR_MS) this.#samples = [first, ...later, { timeMs, logStartOffset }]
+    const [, second, ...rest] = this.#samples
+    if (second !== undefined && timeMs - second.timeMs >= DAY_MS) this.#samples = [second, ...rest]
   }
 
   /** The log start a day ago, or at the first sample. */
   get dayAgoOffset(): number {
-    return this.#marks[0].logStartOffset
+    return this.#samples[0].logStartOffset
   }
 }

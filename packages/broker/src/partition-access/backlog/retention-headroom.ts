@@ -4,7 +4,7 @@ import { type RemoteLog, segmentIndexAt } from '../../metadata/remote-table.ts'
 import { remoteRange } from '../../replica/across-tiers.ts'
 import type { Replica } from '../../replica/replica.ts'
 
-export interface HeadroomQuestion {
+export interface HeadroomInput {
   /** The segments in offset order, ending with the active segment. */
   readonly segments: readonly RetainedSegment[]
   /** The effective config. `retentionMs` and `retentionBytes` are −1 for a topic that is only compacted. */
@@ -27,42 +27,42 @@ export interface HeadroomQuestion {
  * Infinity: never, at the current write rate. 0: the segment is due, or unread records are already deleted. Retention
  * runs every few minutes, so records survive slightly longer than this estimate.
  */
-export function retentionHeadroomSeconds(question: HeadroomQuestion): number {
-  const { segments, logStartOffset, committedOffset, unreadOffset, nowMs } = question
+export function retentionHeadroomSeconds(input: HeadroomInput): number {
+  const { segments, logStartOffset, committedOffset, unreadOffset, nowMs } = input
   if (committedOffset < logStartOffset) return 0
   if (unreadOffset === null) return Number.POSITIVE_INFINITY
-  let bytesBehind = 0
-  for (const { sizeBytes } of segments) bytesBehind += sizeBytes
+  let newerBytes = 0
+  for (const { sizeBytes } of segments) newerBytes += sizeBytes
   let dueMs = nowMs
   for (const [i, segment] of segments.entries()) {
     if (segment.baseOffset > unreadOffset) break
-    bytesBehind -= segment.sizeBytes
+    newerBytes -= segment.sizeBytes
     const isBelowStart = segment.endOffset <= logStartOffset
     const isActive = i === segments.length - 1
     if (!isBelowStart)
-      dueMs = Math.max(dueMs, isActive ? activeDueMs(segment, question) : dueAt(segment, question, bytesBehind))
+      dueMs = Math.max(dueMs, isActive ? activeDueMs(segment, input) : dueAt(segment, input, newerBytes))
   }
   return (dueMs - nowMs) / 1000
 }
 
-function dueAt(segment: RetainedSegment, question: HeadroomQuestion, bytesBehind: number): number {
-  const { retentionMs, retentionBytes } = question.config
+function dueAt(segment: RetainedSegment, input: HeadroomInput, newerBytes: number): number {
+  const { retentionMs, retentionBytes } = input.config
   const byTime = retentionMs < 0 ? Number.POSITIVE_INFINITY : newestMs(segment) + retentionMs
-  const missing = Math.max(0, retentionBytes - bytesBehind)
-  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : writtenAt(missing, question)
+  const missing = Math.max(0, retentionBytes - newerBytes)
+  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : writtenAt(missing, input)
   return Math.min(byTime, bySize)
 }
 
 /** While there are writes, the active segment's newest record will date from the time at which it rolls. */
-function activeDueMs(segment: RetainedSegment, question: HeadroomQuestion): number {
-  const { config, nowMs, bytesPerSecond } = question
+function activeDueMs(segment: RetainedSegment, input: HeadroomInput): number {
+  const { config, nowMs, bytesPerSecond } = input
   const { retentionMs, retentionBytes, segmentMs, segmentBytes } = config
   if (retentionBytes === 0) return nowMs
-  const fullMs = writtenAt(Math.max(0, segmentBytes - segment.sizeBytes), question)
+  const fullMs = writtenAt(Math.max(0, segmentBytes - segment.sizeBytes), input)
   const rollMs = Math.max(nowMs, Math.min(segment.createdMs + segmentMs, fullMs))
   const newest = bytesPerSecond > 0 ? Math.max(rollMs, newestMs(segment)) : newestMs(segment)
   const byTime = retentionMs < 0 ? Number.POSITIVE_INFINITY : newest + retentionMs
-  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : rollMs + writtenAt(retentionBytes, question) - nowMs
+  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : rollMs + writtenAt(retentionBytes, input) - nowMs
   return Math.min(byTime, bySize)
 }
 
@@ -70,7 +70,7 @@ function newestMs({ maxTimestampMs, writtenMs }: RetainedSegment): number {
   return maxTimestampMs >= 0 ? maxTimestampMs : writtenMs
 }
 
-function writtenAt(bytes: number, { bytesPerSecond, nowMs }: HeadroomQuestion): number {
+function writtenAt(bytes: number, { bytesPerSecond, nowMs }: HeadroomInput): number {
   if (bytes === 0) return nowMs
   return bytesPerSecond > 0 ? nowMs + (bytes / bytesPerSecond) * 1000 : Number.POSITIVE_INFINITY
 }

@@ -29,7 +29,7 @@ export interface AppendTimes {
   appendedBeforeMs(offset: number): number
 }
 
-export interface UnreadQuestion<Found extends FoundUnread = FoundUnread> {
+export interface UnreadQuery<Found extends FoundUnread = FoundUnread> {
   readonly group: string
   readonly partition: ReadPartition<Found>
   readonly committedOffset: number
@@ -75,13 +75,13 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   }
 
   /** Null if the record cannot be read, or if a long search will continue in the next call. */
-  secondsOf(question: UnreadQuestion<Found>): number | null {
-    const { group, partition, committedOffset, nowMs } = question
+  secondsOf(query: UnreadQuery<Found>): number | null {
+    const { group, partition, committedOffset, nowMs } = query
     if (committedOffset >= partition.highWatermark) return 0
     const entry = this.#groups.get(group)?.get(partition) ?? null
-    const unread = partition.findUnread(committedOffset, entry?.unread ?? null, question.withAborted)
+    const unread = partition.findUnread(committedOffset, entry?.unread ?? null, query.withAborted)
     if (unread === null) return null
-    const current = entry !== null && entry.unread === unread ? entry : this.#newEntry(question, unread, entry)
+    const current = entry !== null && entry.unread === unread ? entry : this.#newEntry(query, unread, entry)
     current.round = this.#round
     const { record } = unread
     if (record === null) return unread.nextOffset >= unread.untilOffset ? 0 : null
@@ -89,14 +89,14 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   }
 
   /** The group's cached search result; null if it does not cover the committed offset. */
-  foundFor({ group, partition, committedOffset }: Omit<UnreadQuestion<Found>, 'nowMs' | 'times'>): Found | null {
+  foundFor({ group, partition, committedOffset }: Omit<UnreadQuery<Found>, 'nowMs' | 'times'>): Found | null {
     const unread = this.#groups.get(group)?.get(partition)?.unread
     if (unread === undefined || committedOffset < unread.fromOffset || committedOffset > unread.nextOffset) return null
     return unread
   }
 
   /** The offset at which an unfinished search will resume; null if no search is unfinished. */
-  searchedTo({ group, partition }: Pick<UnreadQuestion<Found>, 'group' | 'partition'>): number | null {
+  searchedTo({ group, partition }: Pick<UnreadQuery<Found>, 'group' | 'partition'>): number | null {
     const unread = this.#groups.get(group)?.get(partition)?.unread
     const isOver = unread === undefined || unread.record !== null || unread.nextOffset >= unread.untilOffset
     return isOver ? null : unread.nextOffset
@@ -106,7 +106,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
    * Estimates the age without reading the log. It is exact while the cached record is still unread, and otherwise the
    * upper bound from the append times. Null if neither is available.
    */
-  estimateOf({ group, partition, committedOffset, nowMs, times }: UnreadQuestion<Found>): number | null {
+  estimateOf({ group, partition, committedOffset, nowMs, times }: UnreadQuery<Found>): number | null {
     if (committedOffset >= partition.highWatermark) return 0
     const entry = this.#groups.get(group)?.get(partition)
     const record = entry?.unread.record
@@ -131,8 +131,8 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     this.#round++
   }
 
-  #newEntry(question: UnreadQuestion<Found>, unread: Found, before: Entry<Found> | null): Entry<Found> {
-    const { group, partition, nowMs, times } = question
+  #newEntry(query: UnreadQuery<Found>, unread: Found, before: Entry<Found> | null): Entry<Found> {
+    const { group, partition, nowMs, times } = query
     const { record } = unread
     const isSame = before !== null && record !== null && before.unread.record?.offset === record.offset
     // Keep the record's first bound on its append time, because the samples lose resolution as they age.

@@ -16,9 +16,9 @@ export const PASSWORD_MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
 const ITERATIONS = 4_096
 const SALT_BYTES = 18
 const PASSWORD_BYTES = 24
-const AUTHORITY_DAYS = 3_650
-const SERVER_DAYS = 825
-const ONLY_ME = 0o600
+const CA_VALIDITY_DAYS = 3_650
+const SERVER_VALIDITY_DAYS = 825
+const OWNER_ONLY_MODE = 0o600
 const STRICT_TEXT = 'While this file exists, --secure uses its strict defaults: see docs/SECURITY.md.\n'
 
 /** Absolute paths. All but the first two hold secrets, and only their owner can read them. */
@@ -57,7 +57,7 @@ export function filesIn(directory: string): SecureFiles {
   }
 }
 
-export interface FileWish {
+export interface SecureFilesOptions {
   readonly directory: string
   /** Host names and addresses that clients use. */
   readonly hosts: readonly string[]
@@ -71,55 +71,55 @@ export interface FileWish {
 type Write = (file: string, text: string) => void
 
 /** Existing files are kept. Returns the names of the files written. Rejects with filesystem errors. */
-export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
-  const { directory, hosts, nowMs: fromMs, isRenewal } = wish
+export async function makeFiles(options: SecureFilesOptions): Promise<readonly string[]> {
+  const { directory, hosts, nowMs: fromMs, isRenewal } = options
   const files = filesIn(directory)
-  const made: string[] = []
+  const written: string[] = []
   fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
-  const write = (file: string, text: string, mode = ONLY_ME): void => {
+  const write = (file: string, text: string, mode = OWNER_ONLY_MODE): void => {
     // Write and rename, so that a broker never reads a partial file and the mode always applies.
     fs.writeFileSync(`${file}.new`, text, { mode })
     fs.renameSync(`${file}.new`, file)
-    made.push(path.basename(file))
+    written.push(path.basename(file))
   }
-  const isThere = (file: string): boolean => fs.existsSync(file)
-  if (!isThere(files.authority)) {
-    const authority = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: AUTHORITY_DAYS })
+  const exists = (file: string): boolean => fs.existsSync(file)
+  if (!exists(files.authority)) {
+    const authority = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: CA_VALIDITY_DAYS })
     write(files.authorityKey, authority.key)
     write(files.authority, authority.certificate, 0o644)
   }
-  if (!isThere(files.broker) || isRenewal) {
-    const authority = readAuthority(files)
+  if (!exists(files.broker) || isRenewal) {
+    const authority = readCa(files)
     // Keep the old names, which clients may still use.
     const all = [...new Set([...certificateHosts(files.broker), ...hosts])]
     const commonName = all[0] ?? 'broker'
-    const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_DAYS })
+    const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_VALIDITY_DAYS })
     write(files.broker, server.key + server.certificate)
   }
   // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
-  const hasAdmin = isThere(files.users) || (isThere(files.password) && isThere(files.token))
-  if (!hasAdmin) await makeAdmin(files, write, wish.mechanism ?? SCRAM_MECHANISMS[0])
-  else findAgain(files, write, wish.mechanism)
-  if (!isThere(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
-  return made
+  const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))
+  if (!hasAdmin) await makeAdmin(files, write, options.mechanism ?? SCRAM_MECHANISMS[0])
+  else updateClientConfigPaths(files, write, options.mechanism)
+  if (!exists(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
+  return written
 }
 
 /** The client config files contain absolute paths, which change after a restore. */
-function findAgain(files: SecureFiles, write: Write, wanted: string | undefined): void {
+function updateClientConfigPaths(files: SecureFiles, write: Write, wanted: string | undefined): void {
   const all = [files.password, files.clientProperties, files.kcat]
   if (!all.every(file => fs.existsSync(file))) return
   const password = fs.readFileSync(files.password, 'utf8')
   const mechanism =
     wanted ?? /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ?? SCRAM_MECHANISMS[0]
   for (const [file, text] of [
-    [files.clientProperties, forJava(files, password, mechanism)],
-    [files.kcat, forKcat(files, password, mechanism)]
+    [files.clientProperties, javaClientConfig(files, password, mechanism)],
+    [files.kcat, kcatConfig(files, password, mechanism)]
   ] as const) {
     if (!fs.readFileSync(file, 'utf8').includes(`=${files.authority}\n`)) write(file, text)
   }
 }
 
-function readAuthority({ authority, authorityKey }: SecureFiles): KeyAndCertificate {
+function readCa({ authority, authorityKey }: SecureFiles): KeyAndCertificate {
   return { certificate: fs.readFileSync(authority, 'utf8'), key: fs.readFileSync(authorityKey, 'utf8') }
 }
 
@@ -135,13 +135,13 @@ async function makeAdmin(files: SecureFiles, write: Write, mechanism: string): P
   // A new password in an existing setup does not change its defaults.
   if (!fs.existsSync(files.token)) write(files.strict, STRICT_TEXT)
   write(files.password, password)
-  write(files.clientProperties, forJava(files, password, mechanism))
-  write(files.kcat, forKcat(files, password, mechanism))
+  write(files.clientProperties, javaClientConfig(files, password, mechanism))
+  write(files.kcat, kcatConfig(files, password, mechanism))
   // Written last: its presence means that the other files exist.
   write(files.users, users)
 }
 
-function forJava({ authority }: SecureFiles, password: string, mechanism: string): string {
+function javaClientConfig({ authority }: SecureFiles, password: string, mechanism: string): string {
   const module = `org.apache.kafka.common.security.${mechanism === 'PLAIN' ? 'plain.Plain' : 'scram.Scram'}LoginModule`
   return `security.protocol=SASL_SSL
 sasl.mechanism=${mechanism}
@@ -151,7 +151,7 @@ ssl.truststore.location=${authority}
 `
 }
 
-function forKcat({ authority }: SecureFiles, password: string, mechanism: string): string {
+function kcatConfig({ authority }: SecureFiles, password: string, mechanism: string): string {
   return `security.protocol=SASL_SSL
 sasl.mechanism=${mechanism}
 sasl.username=${ADMIN}

@@ -11,7 +11,7 @@ const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
 export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
   const { values, sources, presets, ofListeners } = config
   // The image opens the registry's port by default, which is not the operator's choice.
-  const isGiven = (name: string): boolean =>
+  const isConfigured = (name: string): boolean =>
     ofListeners.has(name) || (sources.has(name as never) && !(name === REGISTRY && presets.has(REGISTRY)))
   const secured = (texts: readonly string[]): string =>
     texts
@@ -20,8 +20,8 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
   // A Kafka listener named ADMIN shares the prefix of the admin port, and must keep its client authentication.
   const isShared = (name: string): boolean =>
     name === ADMIN_CLIENT_AUTH && config.listeners.some(listener => listener.name === 'ADMIN')
-  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isGiven(name) && !isShared(name))
-  const isRegistrySecured = isGiven(REGISTRY) && fs.existsSync(files.strict)
+  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isConfigured(name) && !isShared(name))
+  const isRegistrySecured = isConfigured(REGISTRY) && fs.existsSync(files.strict)
   return {
     ...Object.fromEntries(missing),
     ...(isRegistrySecured && { [REGISTRY]: overTls(values[REGISTRY]) }),
@@ -43,8 +43,10 @@ export function openListeners(config: Config): readonly string[] {
     const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['ssl.client.auth']
     if (protocols[i] === 'PLAINTEXT')
       return [`${text} has neither TLS nor authentication: map it to SASL_SSL in ${map}`]
-    const isAnybody = protocols[i] === 'SSL' && clientAuth !== 'required'
-    return isAnybody ? [`${text} does not authenticate clients: use SASL_SSL, or set ssl.client.auth=required`] : []
+    const allowsAnonymous = protocols[i] === 'SSL' && clientAuth !== 'required'
+    return allowsAnonymous
+      ? [`${text} does not authenticate clients: use SASL_SSL, or set ssl.client.auth=required`]
+      : []
   })
 }
 

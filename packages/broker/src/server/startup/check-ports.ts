@@ -6,12 +6,12 @@ import { PORT_GIVEN, PORT_WANTED } from '../../rpc/port-release.ts'
 
 /** Rejects with the system's error for the first port that the broker requires and cannot bind. */
 export async function checkPorts(config: Config, clock: Clock): Promise<void> {
-  await checkLatePorts(config, clock)
+  await checkClientPorts(config, clock)
   if (config.adminListener !== null) await tryBind(config.adminListener)
 }
 
 /** As `checkPorts`, for the ports that open last, when the broker has already registered. */
-export async function checkLatePorts({ listeners, schemaRegistryListener }: Config, clock: Clock): Promise<void> {
+export async function checkClientPorts({ listeners, schemaRegistryListener }: Config, clock: Clock): Promise<void> {
   for (const listener of listeners) await listenOrReclaim(() => tryBind(listener), clock)
   if (schemaRegistryListener?.isPreset === false) await tryBind(schemaRegistryListener)
 }
@@ -28,12 +28,12 @@ export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock)
   try {
     return await listen()
   } catch (error) {
-    if (!(await isGiven(error as ListenError, clock))) throw error
+    if (!(await requestPortRelease(error as ListenError, clock))) throw error
     return listen()
   }
 }
 
-async function isGiven({ code, address = '', port }: ListenError, clock: Clock): Promise<boolean> {
+async function requestPortRelease({ code, address = '', port }: ListenError, clock: Clock): Promise<boolean> {
   if (code !== 'EADDRINUSE' || port === undefined) return false
   const { plainSockets, whoIsAt } = await import('@streambus/raft/network')
   const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address

@@ -5,16 +5,16 @@ import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /** Up to this many cores, a single scavenger thread is faster than parallel ones that wait for a core. */
-const LONE_COLLECTOR_CORES_MAX = 2
+const SERIAL_SCAVENGE_CORES_MAX = 2
 /** Under load V8 would grow the young generation to four times this size permanently, without saving CPU time. */
 const YOUNG_BYTES_MAX = 8 * 1024 * 1024
 /** With much RAM, V8 would let the old generation reach four times its live size between two major GCs. */
 const HEAP_GROWTH_PERCENT = 50
 
 /** Sets the GC flags of a broker process. Explicit values in Node's options take precedence. */
-export function collectYoungGarbage(nodeOptions: string): void {
-  if (availableParallelism() <= LONE_COLLECTOR_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
-  if (!/semi[-_]space/.test(nodeOptions)) limitYoungBytes()
+export function tuneGc(nodeOptions: string): void {
+  if (availableParallelism() <= SERIAL_SCAVENGE_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
+  if (!/semi[-_]space/.test(nodeOptions)) limitYoungGeneration()
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
@@ -22,12 +22,12 @@ export function collectYoungGarbage(nodeOptions: string): void {
  * For a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run a major GC for
  * every 10 MB of a download. The flag is only measured on that version.
  */
-export function collectDownloadGarbage(): void {
+export function tuneGcForDownloads(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
 }
 
 /** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */
-function limitYoungBytes(): void {
+function limitYoungGeneration(): void {
   const observer = new PerformanceObserver(() => {
     const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
     if (young === undefined || young.space_size < YOUNG_BYTES_MAX) return

@@ -41,25 +41,25 @@ export async function identified(config: Config, options: IdentityOptions): Prom
   const { values, sources, cluster } = config
   const own = identityIn(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
-  const search = { ...options, own, nodeId }
+  const lookup = { ...options, own, nodeId }
   if (cluster.seeds.length === 0) {
     const { presumedSelf, listener } = cluster
     if (presumedSelf !== undefined && listener !== null && (own === null || own.joins !== undefined)) {
       return identified({ ...config, cluster: { ...cluster, ...presumedSelf } }, options)
     }
-    if (own === null || !knowsItsQuorum(disk, values['log.dirs'])) return rejoinOrCreate(config, search)
+    if (own === null || !knowsItsQuorum(disk, values['log.dirs'])) return rejoinOrCreate(config, lookup)
     return withIdentity(config, { nodeId, isJoining: false })
   }
-  if (own === null || !hasBegun(disk, values['log.dirs'])) return joinOrCreate(config, search)
+  if (own === null || !hasMetadata(disk, values['log.dirs'])) return joinOrCreate(config, lookup)
   const { seeds, seedSetting = 'cluster.join' } = cluster
   const { sockets = await peerSockets(config, options) } = options
-  const isAlone = own.joins === undefined && isOnlyVoter(disk, values['log.dirs'])
-  const timeoutMs = isAlone ? ONLY_VOTER_HANDSHAKE_TIMEOUT_MS : HANDSHAKE_TIMEOUT_MS
-  await refuseOthers(own, { seeds, seedSetting, timeoutMs }, { ...options, sockets })
-  return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
+  const isSoleVoter = own.joins === undefined && isOnlyVoter(disk, values['log.dirs'])
+  const timeoutMs = isSoleVoter ? ONLY_VOTER_HANDSHAKE_TIMEOUT_MS : HANDSHAKE_TIMEOUT_MS
+  await checkSeedsMatchCluster(own, { seeds, seedSetting, timeoutMs }, { ...options, sockets })
+  return withIdentity(config, { nodeId, isJoining: !hasLegacyMetadata(disk, values['log.dirs']) })
 }
 
-interface Search extends IdentityOptions {
+interface IdentityLookup extends IdentityOptions {
   /** The identity in the log directories. */
   readonly own: MetaProperties | null
   /** Null if the node id is neither configured nor stored. */
@@ -67,14 +67,14 @@ interface Search extends IdentityOptions {
 }
 
 /** Finds the cluster of a broker that has seeds (`cluster.join`) but no metadata yet. */
-async function joinOrCreate(config: Config, search: Search): Promise<Config> {
-  const { disk, clock, prng, log, nodeId, cancelled = null } = search
+async function joinOrCreate(config: Config, lookup: IdentityLookup): Promise<Config> {
+  const { disk, clock, prng, log, nodeId, cancelled = null } = lookup
   const { values, cluster } = config
   const { seedSetting = 'cluster.join' } = cluster
   // Fail before contacting the other new brokers, which would rely on this broker's vote.
   checkLogDirs(disk, values)
   await checkPorts(config, clock)
-  const { sockets = await peerSockets(config, search) } = search
+  const { sockets = await peerSockets(config, lookup) } = lookup
   const { findCluster } = await import('../../cluster/cluster-bootstrap.ts')
   const hint = cluster.presumedSelf === undefined ? '' : `; if this is the only broker, remove ${seedSetting}`
   const found = await findCluster({
@@ -92,19 +92,19 @@ async function joinOrCreate(config: Config, search: Search): Promise<Config> {
     throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
   }
   // A single seed that is this broker itself cannot show that there is no cluster.
-  if (found.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, search)
+  if (found.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, lookup)
   return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
 }
 
 /** For a broker without metadata whose settings name no other broker. It rejoins a cluster that dials it. */
-async function rejoinOrCreate(config: Config, search: Search): Promise<Config> {
-  const { clock, log, own, nodeId, cancelled = null } = search
+async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<Config> {
+  const { clock, log, own, nodeId, cancelled = null } = lookup
   const { values, cluster } = config
   const listen = fixedAddress(cluster)
   const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
   const alone = withIdentity(config, { nodeId, isJoining: false })
   if (listen === null || waitMs === 0) return alone
-  const { sockets = await peerSockets(config, search) } = search
+  const { sockets = await peerSockets(config, lookup) } = lookup
   const { awaitCaller, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
   const checkCancelled = (): void => throwIfAborted(cancelled)
   const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
@@ -124,7 +124,7 @@ async function rejoinOrCreate(config: Config, search: Search): Promise<Config> {
   log().warn(message, { event: 'cluster_rejoined' })
   const seeded = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
   if (own !== null) return withIdentity(seeded, { nodeId, isJoining: true })
-  return joinOrCreate(seeded, { ...search, nodeId: ownId })
+  return joinOrCreate(seeded, { ...lookup, nodeId: ownId })
 }
 
 /** The default inter-broker port on the loopback interface, as with `npm start`, whose first start should not wait. */
@@ -137,33 +137,33 @@ function fixedAddress({ listener }: Config['cluster']): string | null {
   return listener === null || listener.port === 0 ? null : listenText(listener)
 }
 
-interface Found {
+interface ResolvedIdentity {
   readonly nodeId: number | null
   readonly clusterId?: string | null
   readonly isJoining: boolean
 }
 
-function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: Found): Config {
+function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: ResolvedIdentity): Config {
   const { values, cluster } = config
   const own = { 'node.id': nodeId ?? values['node.id'], 'cluster.id': clusterId ?? values['cluster.id'] }
   return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
 }
 
 /** Whether the directories have a metadata log, or the copy from which it is restored. */
-function hasBegun(disk: Disk, directories: readonly string[]): boolean {
+function hasMetadata(disk: Disk, directories: readonly string[]): boolean {
   const hasLog = directories.some(directory =>
     ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
   )
-  return hasLog || hasFormerMetadata(disk, directories)
+  return hasLog || hasLegacyMetadata(disk, directories)
 }
 
 /** Raft keeps `log.copy` only while the quorum has one voter. */
 function isOnlyVoter(disk: Disk, directories: readonly string[]): boolean {
   const hasCopy = directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}/log.copy`))
-  return hasCopy || hasFormerMetadata(disk, directories)
+  return hasCopy || hasLegacyMetadata(disk, directories)
 }
 
-function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {
+function hasLegacyMetadata(disk: Disk, directories: readonly string[]): boolean {
   return directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}-0`))
 }
 
@@ -178,7 +178,7 @@ interface SeedCheck {
  * Rejects if a seed belongs to another cluster. A broker that joined its cluster only warns: the seed may have lost its
  * disk and created a second cluster, which stops only when a member dials it.
  */
-async function refuseOthers(
+async function checkSeedsMatchCluster(
   { clusterId, joins }: MetaProperties,
   { seeds, seedSetting, timeoutMs }: SeedCheck,
   { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
@@ -201,8 +201,8 @@ async function refuseOthers(
 
 /** `host:port`, with an empty host for all interfaces. */
 export function listenText({ host, port }: { readonly host: string; readonly port: number }): string {
-  const isEvery = ['', '0.0.0.0', '::'].includes(host)
-  return `${isEvery ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
+  const isWildcard = ['', '0.0.0.0', '::'].includes(host)
+  return `${isWildcard ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
 /** This machine's first external IPv4 address, or its host name. */
@@ -213,11 +213,11 @@ export function machineAddress(): string {
 
 /** Listeners on all interfaces register the host of `clusterAddress`, or the host name if that address is empty. */
 export function registrationOf({ values, listeners, advertised }: Config, clusterAddress: string): BrokerInfo {
-  const reached = parseAddress(clusterAddress)?.host || hostname()
-  const endpoints = advertised.map(({ host, port }) => ({ host: host || reached, port }))
+  const defaultHost = parseAddress(clusterAddress)?.host || hostname()
+  const endpoints = advertised.map(({ host, port }) => ({ host: host || defaultHost, port }))
   return {
     nodeId: values['node.id'],
-    ...(endpoints[0] ?? { host: reached, port: -1 }),
+    ...(endpoints[0] ?? { host: defaultHost, port: -1 }),
     endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, endpoints[i] as Endpoint])),
     rack: values['broker.rack'] || null,
     maxVersion: LATEST_VERSION,

@@ -76,7 +76,7 @@ interface ClaimOptions {
 /** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
 export function checkLogDirs(disk: Disk, values: ConfigValues): void {
   refuseKafkaData(disk, values['log.dirs'])
-  refuseLeft(disk, values['log.dirs'])
+  checkNotDecommissioned(disk, values['log.dirs'])
   refuseSecondCluster(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
 }
@@ -132,15 +132,15 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
 }
 
 /** A marker in the log directories of a decommissioned broker. */
-const LEFT_FILE = 'left-the-cluster'
+const DECOMMISSIONED_FILE = 'left-the-cluster'
 
 /** Prevents a restart, for example by a service manager, from rejoining the cluster. */
-export function markAsLeft(disk: Disk, directories: readonly LogDirectory[]): void {
-  for (const { path } of directories) replaceWhole(disk, `${path}/${LEFT_FILE}`, Buffer.alloc(0))
+export function markAsDecommissioned(disk: Disk, directories: readonly LogDirectory[]): void {
+  for (const { path } of directories) replaceWhole(disk, `${path}/${DECOMMISSIONED_FILE}`, Buffer.alloc(0))
 }
 
-function refuseLeft(disk: Disk, paths: readonly string[]): void {
-  const left = paths.map(path => `${path}/${LEFT_FILE}`).find(file => disk.exists(file))
+function checkNotDecommissioned(disk: Disk, paths: readonly string[]): void {
+  const left = paths.map(path => `${path}/${DECOMMISSIONED_FILE}`).find(file => disk.exists(file))
   if (left === undefined) return
   const remedy = 'start on an empty log.dirs, or delete this file to rejoin'
   throw new Error(`this broker was removed from its cluster (see ${left}): ${remedy}`)

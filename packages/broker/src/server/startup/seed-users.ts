@@ -18,8 +18,8 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
   const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
   const { image } = controller
   // The file holds secrets, so an operator may remove it once it has been applied.
-  const hasServed = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED).size > 0
-  const hasFile = path !== '' && !(hasServed && disk.sizeOf(path) === null)
+  const wasApplied = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED).size > 0
+  const hasFile = path !== '' && !(wasApplied && disk.sizeOf(path) === null)
   const source = hasFile ? `scram.users.file ${path}` : 'KAFKA_CLIENT_USERS'
   const users = await firstUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
   if ('problem' in users) throw new Error(`${source}: ${users.problem}`)
@@ -29,8 +29,8 @@ export async function seedUsers({ config, disk, log, controller }: SeedOptions):
     'alter_scram_users',
     () => {
       const lines = pending()
-      const isOpen = isMerged || image.scramUsers.size === 0
-      const added = lines.filter(({ user }) => isOpen && image.scramUsers.mechanismsOf(user).length === 0)
+      const mayAdd = isMerged || image.scramUsers.size === 0
+      const added = lines.filter(({ user }) => mayAdd && image.scramUsers.mechanismsOf(user).length === 0)
       const records = [
         ...added.map(
           ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })

@@ -105,7 +105,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
       turns,
       door,
       authenticate,
-      log: audit?.doors(lines) ?? lines
+      log: audit?.withConnectionAudit(lines) ?? lines
     })
     const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : door !== null
     const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
@@ -136,7 +136,7 @@ export async function createRequestPipeline(
   })
   const pipeline = new Pipeline({
     registry: hookedRegistry(registry, context.testHooks),
-    probe: context.auditTrail.watching(requests.probe, registry.apis(), image),
+    probe: context.auditTrail.withRequestAudit(requests.probe, registry.apis(), image),
     clock: instruments.requestClock,
     accessOf,
     quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),

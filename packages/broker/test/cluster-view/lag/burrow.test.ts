@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest'
 import {
   type CommitSample,
   type LagStatus,
-  type StatusQuestion,
+  type StatusInput,
   statusOf,
   worstOf
 } from '../../../src/cluster-view/lag/burrow.ts'
 
 /** A literal transcription of Burrow's rules, as the reference implementation. */
-function judge({ commits, recentEndOffsets, currentLag, nowMs, allowedLag = 0 }: StatusQuestion): LagStatus {
+function referenceStatus({ commits, recentEndOffsets, currentLag, nowMs, allowedLag = 0 }: StatusInput): LagStatus {
   const count = commits.length
   if (count === 0) return 'OK'
   const at = (i: number): CommitSample => commits[i] as CommitSample
@@ -68,7 +68,7 @@ test('the status matches a literal transcription of the rules', () => {
         const asked = allowedLag === undefined ? question : { ...question, allowedLag }
         const status = statusOf(asked)
         seen.add(status)
-        expect(status).toBe(judge(asked))
+        expect(status).toBe(referenceStatus(asked))
       }
     ),
     { numRuns: 3000 }
@@ -83,7 +83,7 @@ function every100s(...pairs: [offset: number, lag: number | null][]): CommitSamp
 
 describe('the status of a group over time', () => {
   const falling = every100s([1000, 50], [2000, 100], [3000, 150], [4000, 200], [5000, 250])
-  const at = (nowMs: number, commits: readonly CommitSample[], rest: Partial<StatusQuestion> = {}) =>
+  const at = (nowMs: number, commits: readonly CommitSample[], rest: Partial<StatusInput> = {}) =>
     statusOf({ commits, recentEndOffsets: [99_999], currentLag: 200, nowMs, ...rest })
 
   test('a group that falls behind is WARN, and OK as soon as its lag decreases', () => {

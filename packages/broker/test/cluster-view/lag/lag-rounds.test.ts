@@ -89,15 +89,15 @@ async function makeGroups(count: number): Promise<string[]> {
   return ids
 }
 
-/** Runs event loop turns until `asked` settles, and calls `between` after each. */
-async function finish<T>(asked: Promise<T>, between: (turn: number) => Promise<void> = async () => {}) {
+/** Runs event loop turns until `pending` settles, and calls `between` after each. */
+async function finish<T>(pending: Promise<T>, between: (turn: number) => Promise<void> = async () => {}) {
   let isDone = false
   const done = (): void => void (isDone = true)
-  asked.then(done, done)
+  pending.then(done, done)
   let turns = 1
   for (; ; turns++) {
     await plane.settle()
-    if (isDone) return { result: await asked, turns }
+    if (isDone) return { result: await pending, turns }
     await between(turns)
     busy.turn()
   }

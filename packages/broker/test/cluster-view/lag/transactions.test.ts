@@ -5,7 +5,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { type DataPlane, openDataPlane } from '../../data-plane.ts'
 import { GroupClient } from '../../handlers/group-client.ts'
 
-const NOBODY = -1
+const NO_PRODUCER = -1
 
 let plane: DataPlane
 const sequences = new Map<number, number>()
@@ -28,7 +28,7 @@ async function write(count: number, producerId = 7): Promise<void> {
   const baseSequence = sequences.get(producerId) ?? 0
   sequences.set(producerId, baseSequence + count)
   const { admission } = leader.replica.log.transactionOf(producerId)
-  const isPlain = producerId === NOBODY
+  const isPlain = producerId === NO_PRODUCER
   const batch = builder.build(isPlain ? {} : { producerId, producerEpoch: 0, baseSequence, isTransactional: true })
   leader.commitLater(leader.appendFromClient(batch, 11, isPlain ? undefined : admission))
   await plane.settle()
@@ -121,7 +121,7 @@ const producers = fc.constantFrom(7, 8, 9)
 const STEPS: fc.Arbitrary<Step> = fc.oneof(
   fc.record({
     do: fc.constant('write'),
-    producerId: fc.oneof(producers, fc.constant(NOBODY)),
+    producerId: fc.oneof(producers, fc.constant(NO_PRODUCER)),
     count: fc.integer({ min: 1, max: 3 })
   }),
   fc.record({ do: fc.constant('end'), producerId: producers, isCommit: fc.boolean() }),
@@ -139,7 +139,7 @@ test('the lag is the number of records that the group will receive if the open t
       if (step.do === 'write') {
         const { producerId, count } = step
         await write(count, producerId)
-        log.push(...Array(count).fill(producerId === NOBODY ? 'record' : producerId))
+        log.push(...Array(count).fill(producerId === NO_PRODUCER ? 'record' : producerId))
       } else if (step.do === 'end') {
         await end(step.isCommit, step.producerId)
         log = log.map(each => (each !== step.producerId ? each : step.isCommit ? 'record' : 'nothing'))

@@ -1,28 +1,28 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Exclusive } from '../../../src/http/diagnostics.ts'
+import { DiagnosticsLock } from '../../../src/http/diagnostics.ts'
 
 test('admits one holder at a time, and a second release does not affect the next holder', () => {
   fc.assert(
     fc.property(fc.array(fc.nat({ max: 9 }), { maxLength: 100 }), steps => {
-      const exclusive = new Exclusive()
-      const exits: { readonly name: string; readonly leave: () => void }[] = []
+      const lock = new DiagnosticsLock()
+      const exits: { readonly name: string; readonly release: () => void }[] = []
       let inside: string | null = null
       for (const [index, step] of steps.entries()) {
         if (step < 5) {
           const name = `n${index}`
-          const leave = exclusive.enter(name)
-          expect(leave === null).toBe(inside !== null)
-          if (leave !== null) {
-            exits.push({ name, leave })
+          const release = lock.tryAcquire(name)
+          expect(release === null).toBe(inside !== null)
+          if (release !== null) {
+            exits.push({ name, release })
             inside = name
           }
         } else {
           const exit = exits[step % Math.max(1, exits.length)]
-          exit?.leave()
+          exit?.release()
           if (exit?.name === inside) inside = null
         }
-        expect(exclusive.current).toBe(inside)
+        expect(lock.current).toBe(inside)
       }
     })
   )

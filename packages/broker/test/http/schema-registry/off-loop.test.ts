@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatchChecks } from '../../../src/http/schema-registry/batch-checks.ts'
 import { SchemaApi, type SchemaProbe } from '../../../src/http/schema-registry/schema-api.ts'
 import type { SchemaTopic } from '../../../src/http/schema-registry/topic-log.ts'
-import type { AnywhereLog } from '../../../src/http/schema-registry/topic-reader.ts'
+import type { SchemasTopicReader } from '../../../src/http/schema-registry/topic-reader.ts'
 import { RegistryWorker } from '../../../src/http/schema-registry/worker-host.ts'
 
 const probe = new Proxy({}, { get: () => () => {} }) as SchemaProbe
@@ -31,7 +31,7 @@ async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: 
     async append(batch: readonly NewRecord[]) {
       for (const record of batch) records.push({ ...record, offset: records.length, timestampMs: 0 })
     }
-  } as unknown as AnywhereLog
+  } as unknown as SchemasTopicReader
   const options = { topic, probe, monotonicMs: () => 0, clusterId: () => '', version: '', notReady: () => null }
   const request = {
     method: 'POST',

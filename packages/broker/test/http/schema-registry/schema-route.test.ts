@@ -2,7 +2,7 @@ import type { RegistryRequest, RegistryResponse } from '@streambus/schema-regist
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { SchemaRoute } from '../../../src/http/schema-registry/schema-route.ts'
-import type { SchemaPlace } from '../../../src/http/schema-registry/topic-reader.ts'
+import type { SchemasLeader } from '../../../src/http/schema-registry/topic-reader.ts'
 
 function request(method = 'GET'): RegistryRequest {
   return { method, path: '/subjects', query: new URLSearchParams('deleted=true'), accept: undefined, body: '' }
@@ -13,17 +13,17 @@ function response(status: number, text: string): RegistryResponse {
 }
 
 /** `places` lists the leader of `_schemas` at each successive lookup. */
-function rig(places: SchemaPlace[], answers: { here?: RegistryResponse; there?: RegistryResponse | null }) {
+function rig(places: SchemasLeader[], responses: { here?: RegistryResponse; there?: RegistryResponse | null }) {
   const clock = new ManualClock()
   const asked: unknown[] = []
   const route = new SchemaRoute({
     clock,
-    place: () => (places.length > 1 ? places.shift() : places[0]) as SchemaPlace,
-    ask(...question) {
+    locateLeader: () => (places.length > 1 ? places.shift() : places[0]) as SchemasLeader,
+    sendRpc(...question) {
       asked.push(question)
-      return Promise.resolve(answers.there ?? null)
+      return Promise.resolve(responses.there ?? null)
     },
-    handle: ({ query }) => Promise.resolve(answers.here ?? response(200, `here ${query.get('deleted')}`))
+    handle: ({ query }) => Promise.resolve(responses.here ?? response(200, `here ${query.get('deleted')}`))
   })
   /** Lets the pauses between attempts pass. */
   const settled = async (answer: Promise<RegistryResponse>): Promise<RegistryResponse> => {

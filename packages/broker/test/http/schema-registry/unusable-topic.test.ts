@@ -4,37 +4,37 @@ import { SchemaLogError } from '@streambus/schema-registry/log'
 import { expect, test } from 'vitest'
 import { SchemaApi } from '../../../src/http/schema-registry/schema-api.ts'
 import { SchemaTopic, type SchemaTopicOptions } from '../../../src/http/schema-registry/topic-log.ts'
-import { AnywhereLog } from '../../../src/http/schema-registry/topic-reader.ts'
+import { SchemasTopicReader } from '../../../src/http/schema-registry/topic-reader.ts'
 import { openDataPlane } from '../../data-plane.ts'
 
 test('a topic that cannot be read does not look like one without schemas', async () => {
-  let answer: ReturnType<SchemaTopicOptions['leader']> = 'UNKNOWN_TOPIC_OR_PARTITION'
+  let response: ReturnType<SchemaTopicOptions['leader']> = 'UNKNOWN_TOPIC_OR_PARTITION'
   const own = new SchemaTopic({
     clock: nodeClock,
-    leader: () => answer,
+    leader: () => response,
     partitionCount: () => 1,
     ensure: async () => null,
     commitTimeoutMs: () => 1_000
   })
-  const topic = new AnywhereLog({
+  const topic = new SchemasTopicReader({
     clock: nodeClock,
     own,
-    place: () => 'here',
+    locateLeader: () => 'here',
     reader: () => expect.fail(),
-    ask: async () => null
+    sendRpc: async () => null
   })
-  const uncounted: string[] = []
+  const countFailed: string[] = []
   const api = new SchemaApi({
     topic,
     probe: {
       schemaRegistered() {},
       compatibilityChecked() {},
       schemaLookedUp() {},
-      answered() {},
+      responded() {},
       damaged() {},
       conflict() {},
       bug() {},
-      uncounted: error => void uncounted.push(error.message)
+      countFailed: error => void countFailed.push(error.message)
     },
     monotonicMs: () => 0,
     clusterId: () => '',
@@ -48,10 +48,10 @@ test('a topic that cannot be read does not look like one without schemas', async
   }
   expect(await list()).toEqual([200, []])
   expect(await api.count()).toEqual({ subjects: 0, schemas: new Map() })
-  answer = 'KAFKA_STORAGE_ERROR'
+  response = 'KAFKA_STORAGE_ERROR'
   expect(await list()).toEqual([500, { error_code: 50_001, message: expect.stringContaining('KAFKA_STORAGE_ERROR') }])
   expect(await api.count()).toBeNull()
-  expect(uncounted).toHaveLength(1)
+  expect(countFailed).toHaveLength(1)
   const problem = expect.stringContaining('KAFKA_STORAGE_ERROR')
   expect([await api.catalogue(), await api.recordReader()]).toMatchObject([{ problem }, { problem }])
 })

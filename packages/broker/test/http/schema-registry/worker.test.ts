@@ -34,10 +34,10 @@ test('the registry thread writes through the broker, decides again when fenced, 
       bug: note('bug'),
       compatibilityChecked() {},
       schemaLookedUp() {},
-      answered() {},
+      responded() {},
       damaged() {},
       conflict() {},
-      uncounted() {}
+      countFailed() {}
     },
     nodeClock
   )

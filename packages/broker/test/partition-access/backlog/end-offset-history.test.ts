@@ -31,7 +31,7 @@ function samplesOf(all: readonly { ms: number; records: number; behind: number }
 }
 
 /** The samples that no later sample invalidates. */
-function believable(samples: readonly Sample[]): Sample[] {
+function validSamples(samples: readonly Sample[]): Sample[] {
   return samples.filter((sample, i) =>
     samples
       .slice(i + 1)
@@ -51,7 +51,7 @@ test('the bounds are exact while the buffer is not full and the clock advances',
       const history = new EndOffsetHistory(100)
       const samples = samplesOf(all.map(each => ({ ...each, ms: Math.abs(each.ms) })))
       for (const sample of samples) history.add(sample.timeMs, sample)
-      const known = believable(samples)
+      const known = validSamples(samples)
       const before = known.filter(({ logEndOffset }) => logEndOffset <= offset).at(-1)
       const after = known.find(({ logEndOffset }) => logEndOffset > offset)
       expect(history.appendedAfterMs(offset)).toBe(before?.timeMs ?? -Infinity)
@@ -68,7 +68,7 @@ test('with a full buffer the bounds widen but stay correct, and the first sample
       const samples = samplesOf(all)
       for (const sample of samples) history.add(sample.timeMs, sample)
       expect(history.count).toBeLessThanOrEqual(samplesMax)
-      const known = believable(samples)
+      const known = validSamples(samples)
       const before = known.filter(({ logEndOffset }) => logEndOffset <= offset)
       const after = known.filter(({ logEndOffset }) => logEndOffset > offset)
       const lower = history.appendedAfterMs(offset)

@@ -2,7 +2,7 @@ import type { LogConfig, RetainedSegment } from '@streambus/storage-log'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
-  type HeadroomQuestion,
+  type HeadroomInput,
   retentionHeadroomSeconds
 } from '../../../src/partition-access/backlog/retention-headroom.ts'
 import { LogRun } from './log-run.ts'
@@ -114,7 +114,7 @@ const segment = (baseOffset: number, rest: Partial<RetainedSegment> = {}): Retai
   }
 }
 
-const QUESTION: HeadroomQuestion = {
+const INPUT: HeadroomInput = {
   segments: [segment(0), segment(10), segment(20)],
   config: { retentionMs: 10_000, retentionBytes: -1, segmentMs: 5000, segmentBytes: 2000 },
   logStartOffset: 0,
@@ -125,37 +125,37 @@ const QUESTION: HeadroomQuestion = {
 }
 
 test('the headroom is 0 after a loss, and infinite if everything has been read', () => {
-  expect(retentionHeadroomSeconds({ ...QUESTION, logStartOffset: 4 })).toBe(0)
-  expect(retentionHeadroomSeconds({ ...QUESTION, committedOffset: 30, unreadOffset: null })).toBe(Infinity)
-  expect(retentionHeadroomSeconds(QUESTION)).toBe(7)
+  expect(retentionHeadroomSeconds({ ...INPUT, logStartOffset: 4 })).toBe(0)
+  expect(retentionHeadroomSeconds({ ...INPUT, committedOffset: 30, unreadOffset: null })).toBe(Infinity)
+  expect(retentionHeadroomSeconds(INPUT)).toBe(7)
 })
 
 test('a segment waits for every older one, unless that lies below the log start', () => {
   const segments = [segment(0, { maxTimestampMs: 90_000 }), segment(10), segment(20)]
-  const question = { ...QUESTION, segments, committedOffset: 12, unreadOffset: 12 }
+  const question = { ...INPUT, segments, committedOffset: 12, unreadOffset: 12 }
   expect(retentionHeadroomSeconds(question)).toBe(96)
   expect(retentionHeadroomSeconds({ ...question, logStartOffset: 10 })).toBe(7)
 })
 
 test('the earlier of time and size retention applies, and size retention needs writes', () => {
-  const config = { ...QUESTION.config, retentionBytes: 2500 }
-  expect(retentionHeadroomSeconds({ ...QUESTION, config })).toBe(7)
-  expect(retentionHeadroomSeconds({ ...QUESTION, config, bytesPerSecond: 100 })).toBe(5)
+  const config = { ...INPUT.config, retentionBytes: 2500 }
+  expect(retentionHeadroomSeconds({ ...INPUT, config })).toBe(7)
+  expect(retentionHeadroomSeconds({ ...INPUT, config, bytesPerSecond: 100 })).toBe(5)
   const bySize = { ...config, retentionMs: -1 }
-  expect(retentionHeadroomSeconds({ ...QUESTION, config: bySize })).toBe(Infinity)
-  expect(retentionHeadroomSeconds({ ...QUESTION, config: { ...bySize, retentionBytes: 2000 } })).toBe(0)
+  expect(retentionHeadroomSeconds({ ...INPUT, config: bySize })).toBe(Infinity)
+  expect(retentionHeadroomSeconds({ ...INPUT, config: { ...bySize, retentionBytes: 2000 } })).toBe(0)
 })
 
 test('the active segment has to roll first, and while there are writes its newest record is from that moment', () => {
-  const question = { ...QUESTION, committedOffset: 22, unreadOffset: 22 }
+  const question = { ...INPUT, committedOffset: 22, unreadOffset: 22 }
   expect(retentionHeadroomSeconds(question)).toBe(7)
   expect(retentionHeadroomSeconds({ ...question, bytesPerSecond: 100 })).toBe(11)
-  const config = { ...QUESTION.config, retentionBytes: 500 }
+  const config = { ...INPUT.config, retentionBytes: 500 }
   expect(retentionHeadroomSeconds({ ...question, config, bytesPerSecond: 100 })).toBe(6)
   expect(retentionHeadroomSeconds({ ...question, config, bytesPerSecond: 2000 })).toBe(0.75)
 })
 
 test('a segment without timestamps is as old as its last write', () => {
   const segments = [segment(0, { maxTimestampMs: -1, writtenMs: 3000 }), segment(10)]
-  expect(retentionHeadroomSeconds({ ...QUESTION, segments })).toBe(9)
+  expect(retentionHeadroomSeconds({ ...INPUT, segments })).toBe(9)
 })

@@ -13,7 +13,7 @@ const commits = fc.option(fc.record({ group: fc.constantFrom(...GROUPS), to: fc.
 const isSampled = fc.boolean()
 
 /** Timestamps are the append times. */
-function honest(step: LogStep): LogStep {
+function withAppendTimestamps(step: LogStep): LogStep {
   if (step.do !== 'append' && step.do !== 'transact') return step
   return { ...step, records: step.records.map(({ key }) => ({ key, time: 0 })) }
 }
@@ -57,17 +57,22 @@ function play(
 
 test('lag is exact: records by counting offsets, seconds as the age of the oldest record that is unread', () => {
   fc.assert(
-    fc.property(LOG_CONFIGS, manySteps(LOG_STEPS.map(honest)), fc.constantFrom(2, 100), (config, all, entriesMax) => {
-      play({ config, entriesMax }, all, ({ run, committedOffset, seconds }) => {
-        const oldest = run.oldestUnread(committedOffset)
-        expect(seconds).toBe(oldest === null ? 0 : (run.nowMs - oldest.timestamp) / 1000)
-        const { logStartOffset } = run.log
-        const lag = lagOf({ committedOffset, logStartOffset, endOffset: run.highWatermark })
-        let records = 0
-        for (let offset = Math.max(committedOffset, logStartOffset); offset < run.highWatermark; offset++) records++
-        expect(lag?.records).toBe(records)
-      })
-    }),
+    fc.property(
+      LOG_CONFIGS,
+      manySteps(LOG_STEPS.map(withAppendTimestamps)),
+      fc.constantFrom(2, 100),
+      (config, all, entriesMax) => {
+        play({ config, entriesMax }, all, ({ run, committedOffset, seconds }) => {
+          const oldest = run.oldestUnread(committedOffset)
+          expect(seconds).toBe(oldest === null ? 0 : (run.nowMs - oldest.timestamp) / 1000)
+          const { logStartOffset } = run.log
+          const lag = lagOf({ committedOffset, logStartOffset, endOffset: run.highWatermark })
+          let records = 0
+          for (let offset = Math.max(committedOffset, logStartOffset); offset < run.highWatermark; offset++) records++
+          expect(lag?.records).toBe(records)
+        })
+      }
+    ),
     { numRuns: 300 }
   )
 })
@@ -97,7 +102,7 @@ test('the age follows the timestamp, but is never less than the known time since
   )
 })
 
-function honestRun() {
+function runWithAppendTimestamps() {
   const run = new LogRun({ segmentBytes: 1000 })
   const append = () => run.take({ do: 'append', records: [{ key: 0, time: 0 }], codec: 'none', isLogAppendTime: false })
   const sync = () => run.take({ do: 'sync', behind: 0 })
@@ -105,7 +110,7 @@ function honestRun() {
 }
 
 test('a paused consumer is as many seconds behind as its oldest unread record is old', () => {
-  const { run, append, sync, partition } = honestRun()
+  const { run, append, sync, partition } = runWithAppendTimestamps()
   const ages = new UnreadAges({ entriesMax: 10 })
   append()
   sync()
@@ -123,7 +128,7 @@ test('a paused consumer is as many seconds behind as its oldest unread record is
 })
 
 test('a cached record is not looked up again after further appends', () => {
-  const { run, append, sync, partition } = honestRun()
+  const { run, append, sync, partition } = runWithAppendTimestamps()
   const ages = new UnreadAges({ entriesMax: 1 })
   for (let i = 0; i < 100; i++) append()
   sync()
@@ -147,7 +152,7 @@ test('a cached record is not looked up again after further appends', () => {
 })
 
 test('a group that is not queried is evicted after a round', () => {
-  const { run, append, sync, partition } = honestRun()
+  const { run, append, sync, partition } = runWithAppendTimestamps()
   const ages = new UnreadAges({ entriesMax: 2 })
   append()
   sync()
@@ -167,7 +172,7 @@ test('a group that is not queried is evicted after a round', () => {
 })
 
 test('a record from the future is as old as its append, from the moment in which it became the oldest', () => {
-  const { run, sync, append, partition } = honestRun()
+  const { run, sync, append, partition } = runWithAppendTimestamps()
   const ages = new UnreadAges({ entriesMax: 2 })
   const ask = () => {
     const times = { appendedAfterMs: () => -Infinity, appendedBeforeMs: () => Infinity }
@@ -195,7 +200,7 @@ test('the age is unknown during an unfinished search and after a failed read', (
 })
 
 test('the estimate uses the cached record while it is unread, and then an upper bound', () => {
-  const { run, append, sync, partition } = honestRun()
+  const { run, append, sync, partition } = runWithAppendTimestamps()
   const startMs = run.nowMs
   for (let i = 0; i < 4; i++) {
     append()
@@ -228,7 +233,7 @@ test('the estimate uses the cached record while it is unread, and then an upper 
 })
 
 test('an unreadable disk only makes the age unknown', () => {
-  const { run, append, sync, partition } = honestRun()
+  const { run, append, sync, partition } = runWithAppendTimestamps()
   append()
   sync()
   const ages = new UnreadAges({ entriesMax: 2 })

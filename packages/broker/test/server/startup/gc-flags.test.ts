@@ -7,8 +7,8 @@ const MODULE = new URL('../../../src/server/startup/gc-flags.ts', import.meta.ur
 function youngMib(nodeOptions: string): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
-    import { collectYoungGarbage } from '${MODULE.href}'
-    collectYoungGarbage('${nodeOptions}')
+    import { tuneGc } from '${MODULE.href}'
+    tuneGc('${nodeOptions}')
     const living = []
     for (let turn = 0; turn < 400; turn++) {
       for (let i = 0; i < 5_000; i++) living[(turn * 5_000 + i) % 50_000] = { turn, i, of: [i] }
