@@ -107,7 +107,7 @@ export class RuntimeMonitor {
 const WINDOW = 250
 
 /** Copies runtime metrics to the names that dashboards for other software expect. */
-export class CompatibilityMetrics {
+class CompatibilityMetrics {
   readonly #cells: Cells
   readonly #delays: number[] = []
   #count = 0

@@ -65,14 +65,9 @@ export interface LocalParts {
   readonly remote: { readonly source: RemoteSource } | null
 }
 
-export interface LocalViewOptions {
-  readonly brokerId: number
-  readonly rack: string | null
-  readonly version: string
-  readonly revision: string
-  readonly environment: string
-  readonly startedWallMs: number
-  readonly startedMonotonicMs: number
+type Identity = 'brokerId' | 'rack' | 'version' | 'revision' | 'environment' | 'startedWallMs' | 'startedMonotonicMs'
+
+export interface LocalViewOptions extends Pick<BrokerView, Identity> {
   readonly clock: Clock
   readonly disk: Disk
   readonly listeners: () => readonly (ListenerView & { readonly pendingCount: number })[]

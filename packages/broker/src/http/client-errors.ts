@@ -1,9 +1,8 @@
 // Handles connections to the admin port that do not send valid HTTP, such as Kafka clients on the wrong port.
 import type { Duplex } from 'node:stream'
-import type { Clock, Prng } from '@streambus/base'
-import type { BrokerMetrics } from '@streambus/metrics'
-import { clientText, type Log } from '../observability/logs/log.ts'
-import type { RepeatedLines } from '../observability/logs/repeated-lines.ts'
+import type { Prng } from '@streambus/base'
+import { clientText } from '../observability/logs/log.ts'
+import type { Telemetry } from '../observability/telemetry.ts'
 import { correlationId, failure } from './route.ts'
 
 /** The error of Node's `clientError` event. */
@@ -20,32 +19,18 @@ const STATUS_LINES: ReadonlyMap<string, readonly [number, string]> = new Map([
 /** How long the socket stays open so that the client can receive the response. */
 const LINGER_MS = 500
 
+type ClientErrorsOptions = Telemetry & { readonly prng: Prng; readonly kafkaAddress: () => string }
+
 /** Responds to invalid HTTP. Kafka and TLS clients are detected, so that the log can explain their mistake. */
 export class ClientErrors {
-  readonly #log: Log
-  readonly #repeated: RepeatedLines
-  readonly #kafkaAddress: () => string
-  readonly #prng: Prng
-  readonly #clock: Clock
-  readonly #metrics: BrokerMetrics
+  readonly #options: ClientErrorsOptions
 
-  constructor(options: {
-    readonly log: Log
-    readonly repeated: RepeatedLines
-    readonly kafkaAddress: () => string
-    readonly prng: Prng
-    readonly clock: Clock
-    readonly metrics: BrokerMetrics
-  }) {
-    this.#metrics = options.metrics
-    this.#prng = options.prng
-    this.#clock = options.clock
-    this.#log = options.log
-    this.#repeated = options.repeated
-    this.#kafkaAddress = options.kafkaAddress
+  constructor(options: ClientErrorsOptions) {
+    this.#options = options
   }
 
   handle(error: ClientError, socket: Duplex): void {
+    const { metrics, prng, clock, kafkaAddress } = this.#options
     const protocol = error.rawPacket === undefined ? 'unknown' : detectProtocol(error.rawPacket)
     if (protocol !== 'unknown') this.#report(protocol, socket)
     if (protocol === 'tls' || error.code === 'ECONNRESET' || !socket.writable) {
@@ -53,31 +38,32 @@ export class ClientErrors {
       return
     }
     const [status, phrase] = STATUS_LINES.get(error.code ?? '') ?? [400, 'Bad Request']
-    this.#metrics.cells.httpRequests.child('other', 'unmatched', String(status)).add(1)
+    metrics.cells.httpRequests.child('other', 'unmatched', String(status)).add(1)
     // Kafka clients get this response too: our client and librdkafka then report that this is an HTTP port.
-    const hint = `this port speaks HTTP/1.1; GET / lists what it serves; Kafka clients connect to ${this.#kafkaAddress()}`
+    const hint = `this port speaks HTTP/1.1; GET / lists what it serves; Kafka clients connect to ${kafkaAddress()}`
     const { contentType, text } = failure(status, 'bad_request', hint)
     const head = [
       `HTTP/1.1 ${status} ${phrase}`,
       `Content-Type: ${contentType}`,
       `Content-Length: ${Buffer.byteLength(text)}`,
-      `X-Correlation-ID: ${correlationId(undefined, this.#prng)}`,
+      `X-Correlation-ID: ${correlationId(undefined, prng)}`,
       'Connection: close'
     ]
     socket.end(`${head.join('\r\n')}\r\n\r\n${text}`)
     // The client might keep the connection half open. An immediate reset could overtake the response.
-    const timer = this.#clock.after(LINGER_MS, () => socket.destroy())
+    const timer = clock.after(LINGER_MS, () => socket.destroy())
     socket.once('close', () => timer.cancel())
   }
 
   #report(protocol: 'kafka' | 'tls', socket: Duplex): void {
+    const { log, repeated, kafkaAddress } = this.#options
     const host = 'remoteAddress' in socket ? clientText(String(socket.remoteAddress)) : 'unknown'
     const message =
       protocol === 'kafka'
-        ? `a Kafka client connected to the admin port; Kafka clients connect to ${this.#kafkaAddress()}`
+        ? `a Kafka client connected to the admin port; Kafka clients connect to ${kafkaAddress()}`
         : 'a TLS client connected to the admin port, which speaks plain HTTP'
     const fields = { event: 'wrong_port', protocol, client_host: host }
-    this.#repeated.remind(`admin-${protocol} ${host}`, { log: this.#log, level: 'warn', message, fields })
+    repeated.remind(`admin-${protocol} ${host}`, { log, level: 'warn', message, fields })
   }
 }
 

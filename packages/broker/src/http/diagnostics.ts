@@ -94,7 +94,7 @@ function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
 }
 
 /** Resolves after `ms`, or at once when `signal` is aborted before that. */
-export function sleepUnlessAborted(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+function sleepUnlessAborted(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   if (signal.aborted) return Promise.resolve()
   const timer = clock.after(ms, resolve)

@@ -92,6 +92,14 @@ export function pageLimit(query: URLSearchParams): number | AdminResponse {
   return failure(400, 'invalid_limit', `limit must be a whole number from 1 to ${PAGE_LIMIT_MAX}`)
 }
 
+/** The page of `all`, which is sorted by id, that follows `?after=`. `paging` has the fields for the response. */
+export function pageAfter<T>(all: readonly T[], query: URLSearchParams, limit: number, idOf: (item: T) => string) {
+  const after = query.get('after') ?? ''
+  const left = after === '' ? all : all.filter(item => idOf(item) > after)
+  const nextAfter = left.length > limit ? idOf(left[limit - 1] as T) : null
+  return { page: left.slice(0, limit), paging: { total: all.length, next_after: nextAfter } }
+}
+
 /** Letters, digits and common separators, which are safe in headers, log lines and queries. */
 const CORRELATION_ID_PATTERN = /^[A-Za-z0-9._:-]{1,64}$/
 

@@ -4,12 +4,15 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { Log } from './logs/log.ts'
 import type { RepeatedLines } from './logs/repeated-lines.ts'
 
-export interface Telemetry {
-  readonly metrics: BrokerMetrics
-  readonly clock: Clock
+export interface Logging {
   readonly log: Log
   /** Rate-limits the log lines that can repeat. */
   readonly repeated: RepeatedLines
+}
+
+export interface Telemetry extends Logging {
+  readonly metrics: BrokerMetrics
+  readonly clock: Clock
 }
 
 /** Rounds a duration to three decimals, for log fields and JSON responses. */

@@ -238,7 +238,7 @@ export function leaderError(error: NotLed): DataAccessError {
 }
 
 /** Replaces each outcome that `needsProof` with an error, unless the controller confirms this broker as its leader. */
-export function confirmLeaderships<T>(
+function confirmLeaderships<T>(
   leaders: readonly (Leadership | NotLed)[],
   outcomes: readonly Outcome<T>[],
   needsProof: (value: T) => boolean

@@ -18,7 +18,7 @@ const COMMITS_MAX = 10
 /** Skipped records are reported for this long. */
 const SKIPPED_MS = 3_600_000
 
-export const COMMIT_WINDOW_DEFAULTS: CommitWindowOptions = {
+const COMMIT_WINDOW_DEFAULTS: CommitWindowOptions = {
   commitsMax: COMMITS_MAX,
   minDistanceMs: Math.ceil(WINDOW_WIDTH_MS / (COMMITS_MAX - 1))
 }

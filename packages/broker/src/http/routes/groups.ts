@@ -9,7 +9,7 @@ import {
 } from '../../cluster-view/queues/queue-view.ts'
 import type { MemberDescription } from '../../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
-import { type AdminResponse, failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
+import { type AdminResponse, failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
 
 export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
@@ -19,21 +19,14 @@ export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
-      const after = query.get('after') ?? ''
       const { value: all, missingBrokers } = await cluster.groups()
-      const left = after === '' ? all : all.filter(({ group }) => group.groupId > after)
-      const page = left.slice(0, limit)
-      return json(200, {
-        groups: page.map(summariseGroup),
-        total: all.length,
-        next_after: left.length > limit ? (page.at(-1)?.group.groupId ?? null) : null,
-        missing_brokers: missingBrokers
-      })
+      const { page, paging } = pageAfter(all, query, limit, ({ group }) => group.groupId)
+      return json(200, { groups: page.map(summarizeGroup), ...paging, missing_brokers: missingBrokers })
     }
   }
 }
 
-export function summariseGroup(of: GroupLagView): object {
+export function summarizeGroup(of: GroupLagView): object {
   const { group, trend } = of
   return {
     group: group.groupId,
@@ -71,7 +64,7 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
       if (found === null) return failure(404, 'unknown_group', UNKNOWN_GROUP)
       const { lag, description, events } = found
       return json(200, {
-        ...summariseGroup(lag),
+        ...summarizeGroup(lag),
         generation: description.generation,
         protocol: description.protocol,
         members: description.members.map(describeMember),
@@ -83,7 +76,7 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
   }
 }
 
-export function coordinatorUnavailable(missingBrokers: readonly number[]): AdminResponse {
+function coordinatorUnavailable(missingBrokers: readonly number[]): AdminResponse {
   const message = `the group's coordinator is unavailable: no response from broker ${missingBrokers.join(', ')}`
   const response = failure(503, 'coordinator_unavailable', message, { missing_brokers: missingBrokers })
   return { ...response, headers: { 'Retry-After': '1' } }
@@ -141,16 +134,9 @@ export function queuesRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
-      const after = query.get('after') ?? ''
       const { value: all, missingBrokers } = await cluster.queues()
-      const left = after === '' ? all : all.filter(({ groupId }) => groupId > after)
-      const page = left.slice(0, limit)
-      return json(200, {
-        queues: page.map(summarizeQueue),
-        total: all.length,
-        next_after: left.length > limit ? (page.at(-1)?.groupId ?? null) : null,
-        missing_brokers: missingBrokers
-      })
+      const { page, paging } = pageAfter(all, query, limit, ({ groupId }) => groupId)
+      return json(200, { queues: page.map(summarizeQueue), ...paging, missing_brokers: missingBrokers })
     }
   }
 }

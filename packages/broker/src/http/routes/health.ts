@@ -8,16 +8,10 @@ import { type CheckGroup, type CheckReport, type CheckState, type Health, type H
 import { quorumProblem } from '../health-checks.ts'
 import { type AdminResponse, isFlagSet, json, type Route, timestamp } from '../route.ts'
 
-export interface HealthRouteOptions {
-  readonly health: Health
-  readonly view: BrokerView
-  readonly clock: Clock
-}
-
 const CHECK_GROUPS: readonly CheckGroup[] = ['broker', 'storage', 'cluster']
 
 /** Programs rely on this shape: three checks. `?verbose=1` adds every check, its duration and the broker's identity. */
-export function healthRoute({ health, view, clock }: HealthRouteOptions): Route {
+export function healthRoute(health: Health, view: BrokerView, clock: Clock): Route {
   return {
     method: 'GET',
     path: '/health',

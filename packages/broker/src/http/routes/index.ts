@@ -57,7 +57,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
   const routes: readonly Route[] = [
     metricsRoute(metrics),
     metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
-    healthRoute({ health, view, clock }),
+    healthRoute(health, view, clock),
     healthClusterRoute(view, clock),
     healthLiveRoute(),
     readyRoute(health, view, '/health/ready'),

@@ -1,9 +1,13 @@
 // GET /metrics/detailed: selected metrics of all topics, partitions and groups, without the limits of /metrics.
 import type { Clock } from '@streambus/base'
 import { CONTENT_TYPES, catalogue, type Definition, type MetricKey, negotiate, writeSnapshot } from '@streambus/metrics'
-import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { visibleTo } from '../../cluster-view/visible-view.ts'
-import { DETAILED_FAMILIES, type DetailedQuery, detailedSeries } from '../../observability/metrics/detailed-series.ts'
+import {
+  DETAILED_FAMILIES,
+  type DetailedOptions,
+  type DetailedQuery,
+  detailedSeries
+} from '../../observability/metrics/detailed-series.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
 import { metricsAreOff } from './metrics.ts'
 
@@ -15,9 +19,7 @@ const IN_FLIGHT_MAX = 2
 const LINES_PER_TURN = 1_000
 const RETRY_AFTER = { 'Retry-After': '1' }
 
-export interface DetailedSources {
-  readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups' | 'queues'>
-  readonly clock: Clock
+export interface DetailedSources extends Omit<DetailedOptions, 'seriesMax'> {
   /** The setting `metrics.enabled`. */
   readonly isEnabled: boolean
   readonly seriesMax?: number
@@ -79,7 +81,7 @@ const FAMILIES = new Map(DETAILED_FAMILIES.map(key => [catalogue[key].name, key]
 const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 
 /** Parses `?family=…&topic=…&group=…`. Returns an error response if the query is invalid. */
-export function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
+function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
   const unknown = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
   if (unknown !== undefined) {
     return badQuery(
@@ -146,7 +148,7 @@ function truncated(text: string): string {
 }
 
 /** Matches exact names, and prefixes that end with `*`. An empty list matches every name. */
-export function nameFilter(wanted: readonly string[]): (name: string) => boolean {
+function nameFilter(wanted: readonly string[]): (name: string) => boolean {
   if (wanted.length === 0) return () => true
   const exact = new Set(wanted)
   const prefixes = wanted.filter(each => each.endsWith('*')).map(each => each.slice(0, -1))

@@ -1,7 +1,7 @@
 // GET /api/v1/topics: the topics with their configs and partitions.
 import type { BrokerView, LogView } from '../../cluster-view/broker-view.ts'
 import type { ClusterPartition, ClusterTopic, ClusterView } from '../../cluster-view/cluster-view.ts'
-import { failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
+import { failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
 import { describeRemoteLog } from './cluster.ts'
 
 export function topicsRoute({ view, cluster }: { readonly view: BrokerView; readonly cluster: ClusterView }): Route {
@@ -12,18 +12,9 @@ export function topicsRoute({ view, cluster }: { readonly view: BrokerView; read
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
-      const names = view.topicNames()
-      const after = query.get('after') ?? ''
-      const start = after === '' ? 0 : names.findIndex(name => name > after)
-      const page = start === -1 ? [] : names.slice(start, start + limit)
+      const { page, paging } = pageAfter(view.topicNames(), query, limit, name => name)
       const { value: topics, missingBrokers } = await cluster.topics(page)
-      const isLast = start === -1 || start + limit >= names.length
-      return json(200, {
-        topics: topics.map(summarise),
-        total: names.length,
-        next_after: isLast ? null : page.at(-1),
-        missing_brokers: missingBrokers
-      })
+      return json(200, { topics: topics.map(summarise), ...paging, missing_brokers: missingBrokers })
     }
   }
 }

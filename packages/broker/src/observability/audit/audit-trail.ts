@@ -1,12 +1,10 @@
 // Connects audit events to the audit log, if one is configured.
-import type { Clock, Disk } from '@streambus/base'
+import type { Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { isShownSetting } from '../../config/describe.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
 import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
-import type { Log } from '../logs/log.ts'
-import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { combineProbes } from '../watch-requests.ts'
 import { AuditEvents } from './audit-events.ts'
@@ -62,13 +60,7 @@ export class AuditTrail {
 
 const SINK = 'file'
 
-export interface AuditReports {
-  readonly clock: Pick<Clock, 'wallMs'>
-  readonly log: Log
-  readonly repeated: RepeatedLines
-}
-
-export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: AuditReports): AuditProbe {
+export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: Omit<Telemetry, 'metrics'>): AuditProbe {
   const [last, dropped] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
   const [unsynced, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
   return {

@@ -2,6 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics, Cells } from '@streambus/metrics'
 import type { BrokerStatus, BrokerView, LogDirectoryView } from '../../cluster-view/broker-view.ts'
+import { LOG_LEVELS } from '../logs/log.ts'
 
 /** The numbers of the states in `streambus_broker_status`. */
 const STATUS_NUMBERS: Record<BrokerStatus, number> = { stopped: 0, starting: 1, running: 2, stopping: 3 }
@@ -160,8 +161,6 @@ export function bindHealth(metrics: BrokerMetrics, view: BrokerView): HealthBind
   }
 }
 
-const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
-
 export interface LogLineCounter {
   written(level: string): void
   /** The rate limit dropped a repeated line. */
@@ -170,7 +169,7 @@ export interface LogLineCounter {
 
 /** Counts log lines by level. Every series starts at zero. */
 export function bindLogLines({ cells }: BrokerMetrics): LogLineCounter {
-  for (const level of LEVELS) cells.logMessages.child(level)
+  for (const level of LOG_LEVELS) cells.logMessages.child(level)
   return {
     written: level => cells.logMessages.child(level).add(1),
     suppressed: () => cells.logSuppressed.add(1)

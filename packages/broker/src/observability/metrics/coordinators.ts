@@ -1,5 +1,4 @@
 // Reports the events of the group and transaction coordinators to the metrics, the group timelines and the log.
-import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { GroupProbe } from '../../coordinator/group/group-probe.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
@@ -11,13 +10,9 @@ import type {
   TransactionState
 } from '../../coordinator/transaction/transaction-probe.ts'
 import { clientText, type Log } from '../logs/log.ts'
+import type { Telemetry } from '../telemetry.ts'
 
-export interface GroupSinks {
-  readonly metrics: BrokerMetrics
-  readonly log: Log
-  readonly timelines: GroupTimelines
-  readonly clock: Clock
-}
+type GroupSinks = Omit<Telemetry, 'repeated'> & { readonly timelines: GroupTimelines }
 
 export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupSinks): GroupProbe {
   return {

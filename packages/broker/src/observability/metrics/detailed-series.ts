@@ -5,19 +5,24 @@ import { catalogue, Listing, type MetricKey } from '@streambus/metrics'
 import type { BrokerView, TopicView } from '../../cluster-view/broker-view.ts'
 import type { GroupLagView } from '../../cluster-view/lag/lag-view.ts'
 import type { QueueView } from '../../cluster-view/queues/queue-view.ts'
-import { GROUP_GAUGES, GROUP_PARTITION_GAUGES, GROUP_TOPIC_GAUGES, type LagGauge, topicLagsOf } from './lag.ts'
+import {
+  GROUP_GAUGES,
+  GROUP_PARTITION_GAUGES,
+  GROUP_TOPIC_GAUGES,
+  LAG_FAMILIES,
+  type LagGauge,
+  topicLagsOf
+} from './lag.ts'
 import { PARTITION_GAUGES, sumsOf, TOPIC_GAUGES } from './partitions.ts'
-import { QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf, withTotals } from './queues.ts'
+import { QUEUE_FAMILIES, QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf, withTotals } from './queues.ts'
 import { REMOTE_TOPIC_GAUGES } from './remote-gauges.ts'
 
 const SLICE_MS = 5
 
-const BY_TOPIC = [...TOPIC_GAUGES, ...PARTITION_GAUGES, ...REMOTE_TOPIC_GAUGES].map(({ key }) => key)
-const BY_GROUP = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
-const BY_QUEUE = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
+const TOPIC_FAMILIES = [...TOPIC_GAUGES, ...PARTITION_GAUGES, ...REMOTE_TOPIC_GAUGES].map(({ key }) => key)
 
 /** The families that are computed on demand, and are therefore available for every topic, partition and group. */
-export const DETAILED_FAMILIES: readonly MetricKey[] = [...BY_TOPIC, ...BY_GROUP, ...BY_QUEUE]
+export const DETAILED_FAMILIES: readonly MetricKey[] = [...TOPIC_FAMILIES, ...LAG_FAMILIES, ...QUEUE_FAMILIES]
 
 export interface DetailedQuery {
   /** A subset of DETAILED_FAMILIES. */
@@ -66,18 +71,18 @@ class DetailedSeries {
     return this.#count > this.#seriesMax
   }
 
-  *list(view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic'>, groups: readonly GroupLagView[]): Generator<void> {
-    if (this.#includesAny(BY_TOPIC)) yield* this.#listTopics(view)
-    if (this.#includesAny(BY_GROUP)) yield* this.#listGroups(groups)
+  *list(view: DetailedOptions['view'], groups: readonly GroupLagView[]): Generator<void> {
+    if (this.#includesAny(TOPIC_FAMILIES)) yield* this.#listTopics(view)
+    if (this.#includesAny(LAG_FAMILIES)) yield* this.#listGroups(groups)
   }
 
   /** Whether the query needs consumer lag, which is slow to compute. */
   get needsGroups(): boolean {
-    return this.#includesAny(BY_GROUP)
+    return this.#includesAny(LAG_FAMILIES)
   }
 
   get needsQueues(): boolean {
-    return this.#includesAny(BY_QUEUE)
+    return this.#includesAny(QUEUE_FAMILIES)
   }
 
   *listQueues(queues: readonly QueueView[]): Generator<void> {
@@ -90,7 +95,7 @@ class DetailedSeries {
     }
   }
 
-  *#listTopics(view: Parameters<DetailedSeries['list']>[0]): Generator<void> {
+  *#listTopics(view: DetailedOptions['view']): Generator<void> {
     for (const name of view.topicNames()) {
       const topic = this.#query.isTopicWanted(name) ? view.topic(name) : null
       if (topic !== null) yield* this.#listTopic(topic, view.brokerId)

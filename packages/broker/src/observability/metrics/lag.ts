@@ -27,7 +27,7 @@ export interface LagGauge<View> {
 }
 
 /** The lag of a group in one topic. */
-export interface GroupTopicLag extends LagSum {
+export interface GroupTopicLag extends Pick<LagSum, 'lag' | 'lagSeconds' | 'headroomSeconds' | 'newlyLostRecords'> {
   readonly group: string
   readonly topic: string
 }
@@ -89,6 +89,8 @@ export function ifKnown(labels: readonly string[], value: number | null): readon
   return value === null ? [] : [[labels, value]]
 }
 
+export const LAG_FAMILIES = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
+const FAMILIES = ['consumerGroups', ...LAG_FAMILIES] as const
 /** The number of series for each group, each of its topics and each of its partitions. */
 const PER_GROUP = GROUP_GAUGES.length - 1 + STATUSES.length
 const PER_TOPIC = GROUP_TOPIC_GAUGES.length
@@ -145,21 +147,8 @@ class Overflow {
 export class LagSeries {
   readonly #cells: Cells
   readonly #limits: LagSeriesLimits
-  /** Maps each served family to the copy that is being filled. */
-  readonly #staged = new Map<Family<Gauge>, Family<Gauge>>()
-  readonly #groups: Cells['consumerGroups']
-  readonly #members: Cells['consumerGroupMembers']
-  readonly #lag: Cells['consumerGroupLag']
-  readonly #unknown: Cells['consumerGroupLagUnknownPartitions']
-  readonly #info: Cells['consumerGroupInfo']
-  readonly #seconds: Cells['consumerGroupLagSeconds']
-  readonly #status: Cells['consumerGroupStatus']
-  readonly #topicLag: Cells['consumerGroupTopicLag']
-  readonly #topicSeconds: Cells['consumerGroupTopicLagSeconds']
-  readonly #headroom: Cells['consumerGroupRetentionHeadroom']
-  readonly #lost: Cells['consumerGroupLostRecords']
-  readonly #partitionLag: Cells['consumerGroupPartitionLag']
-  readonly #committed: Cells['consumerGroupCommittedOffset']
+  /** The copies of the served families that are being filled. */
+  readonly #staged: Pick<Cells, GaugeFamily>
   #groupCount = 0
   #memberCount = 0
   #seriesLeft = 0
@@ -167,25 +156,12 @@ export class LagSeries {
   constructor(cells: Cells, limits: LagSeriesLimits) {
     this.#cells = cells
     this.#limits = limits
-    this.#groups = this.#renew(cells.consumerGroups)
-    this.#members = this.#renew(cells.consumerGroupMembers)
-    this.#lag = this.#renew(cells.consumerGroupLag)
-    this.#unknown = this.#renew(cells.consumerGroupLagUnknownPartitions)
-    this.#info = this.#renew(cells.consumerGroupInfo)
-    this.#seconds = this.#renew(cells.consumerGroupLagSeconds)
-    this.#status = this.#renew(cells.consumerGroupStatus)
-    this.#topicLag = this.#renew(cells.consumerGroupTopicLag)
-    this.#topicSeconds = this.#renew(cells.consumerGroupTopicLagSeconds)
-    this.#headroom = this.#renew(cells.consumerGroupRetentionHeadroom)
-    this.#lost = this.#renew(cells.consumerGroupLostRecords)
-    this.#partitionLag = this.#renew(cells.consumerGroupPartitionLag)
-    this.#committed = this.#renew(cells.consumerGroupCommittedOffset)
+    const blanks = FAMILIES.map(key => [key, cells[key].blank(Number.POSITIVE_INFINITY)])
+    this.#staged = Object.fromEntries(blanks) as Pick<Cells, GaugeFamily>
   }
 
   get seriesCount(): number {
-    let count = 0
-    for (const blank of this.#staged.values()) count += blank.size
-    return count
+    return FAMILIES.reduce((count, key) => count + this.#staged[key].size, 0)
   }
 
   *fill(groups: readonly GroupLagView[]): Generator<void, void> {
@@ -206,28 +182,22 @@ export class LagSeries {
 
   /** Atomically replaces the served series. */
   publish(): void {
-    for (const [served, blank] of this.#staged) served.become(blank)
+    for (const key of FAMILIES) (this.#cells[key] as Family<Gauge>).become(this.#staged[key])
     this.#cells.consumerGroupsTotal.set(this.#groupCount)
     this.#cells.consumerGroupMembersTotal.set(this.#memberCount)
   }
 
-  #renew<Labels extends readonly string[]>(family: Family<Gauge, Labels>): Family<Gauge, Labels> {
-    const blank = family.blank(Number.POSITIVE_INFINITY)
-    this.#staged.set(family, blank)
-    return blank
-  }
-
   #add<View>(gauges: readonly LagGauge<View>[], view: View): void {
     for (const { key, of } of gauges) {
-      const blank = this.#staged.get(this.#cells[key])
-      for (const [labels, value] of of(view)) blank?.child(...labels).set(value)
+      const family: Family<Gauge> = this.#staged[key]
+      for (const [labels, value] of of(view)) family.child(...labels).set(value)
     }
   }
 
   #count({ group, memberCount }: GroupLagView): void {
     this.#groupCount++
     this.#memberCount += memberCount
-    this.#groups.child(group.stateName, group.type).add(1)
+    this.#staged.consumerGroups.child(group.stateName, group.type).add(1)
   }
 
   #addOtherGroups(groups: readonly GroupLagView[]): void {
@@ -235,19 +205,19 @@ export class LagSeries {
     const overflow = new Overflow()
     for (const each of groups) {
       this.#count(each)
-      this.#members.child(OVERFLOW_LABEL).add(each.memberCount)
-      this.#unknown.child(OVERFLOW_LABEL).add(each.unknownPartitions)
+      this.#staged.consumerGroupMembers.child(OVERFLOW_LABEL).add(each.memberCount)
+      this.#staged.consumerGroupLagUnknownPartitions.child(OVERFLOW_LABEL).add(each.unknownPartitions)
       overflow.add(each.lag, each.lagSeconds)
     }
-    if (overflow.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(overflow.lag)
-    if (overflow.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(overflow.lagSeconds)
+    if (overflow.lag !== null) this.#staged.consumerGroupLag.child(OVERFLOW_LABEL).set(overflow.lag)
+    if (overflow.lagSeconds !== null)
+      this.#staged.consumerGroupLagSeconds.child(OVERFLOW_LABEL).set(overflow.lagSeconds)
     const status = worstOf(groups.map(each => each.status ?? 'OK'))
     if (status !== 'OK' || overflow.lag !== null) {
-      for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
+      for (const each of STATUSES)
+        this.#staged.consumerGroupStatus.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
     }
-    for (const family of [this.#members, this.#lag, this.#unknown, this.#info, this.#seconds, this.#status]) {
-      family.noteDropped(groups.length)
-    }
+    for (const { key } of GROUP_GAUGES) this.#staged[key].noteDropped(groups.length)
   }
 
   *#addTopics(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
@@ -264,14 +234,10 @@ export class LagSeries {
       yield
     }
     if (overflow.count === 0) return
-    const other = [OVERFLOW_LABEL, OVERFLOW_LABEL] as const
-    if (overflow.lag !== null) this.#topicLag.child(...other).set(overflow.lag)
-    if (overflow.lagSeconds !== null) this.#topicSeconds.child(...other).set(overflow.lagSeconds)
-    if (overflow.headroomSeconds !== null) this.#headroom.child(...other).set(overflow.headroomSeconds)
-    if (overflow.newlyLostRecords !== null) this.#lost.child(...other).set(overflow.newlyLostRecords)
-    for (const family of [this.#topicLag, this.#topicSeconds, this.#headroom, this.#lost]) {
-      family.noteDropped(overflow.count)
-    }
+    const { lag, lagSeconds, headroomSeconds, newlyLostRecords } = overflow
+    const labels = { group: OVERFLOW_LABEL, topic: OVERFLOW_LABEL }
+    this.#add(GROUP_TOPIC_GAUGES, { ...labels, lag, lagSeconds, headroomSeconds, newlyLostRecords })
+    for (const { key } of GROUP_TOPIC_GAUGES) this.#staged[key].noteDropped(overflow.count)
   }
 
   *#addPartitions(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
@@ -290,8 +256,8 @@ export class LagSeries {
     if (overflow.count === 0) return
     // A sum of committed offsets would be meaningless.
     if (overflow.lag !== null)
-      this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(overflow.lag)
-    for (const family of [this.#partitionLag, this.#committed]) family.noteDropped(overflow.count)
+      this.#staged.consumerGroupPartitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(overflow.lag)
+    for (const { key } of GROUP_PARTITION_GAUGES) this.#staged[key].noteDropped(overflow.count)
   }
 
   #reserve(series: number): boolean {

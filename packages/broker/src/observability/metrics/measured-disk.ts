@@ -9,8 +9,7 @@ import {
   type OpenOptions
 } from '@streambus/base'
 import type { BrokerMetrics, Gauge, Histogram } from '@streambus/metrics'
-import type { Log } from '../logs/log.ts'
-import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import type { Telemetry } from '../telemetry.ts'
 import { SLOW_STORAGE_MS, slowStorage } from './storage.ts'
 
 const TIMED_OPERATIONS = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
@@ -92,16 +91,7 @@ export class MeasuredDisk implements Disk {
 }
 
 /** Wraps `disk` so that it is measured and slow operations are logged, unless metrics are disabled. */
-export function measuredDisk(
-  disk: Disk,
-  parts: {
-    readonly metrics: BrokerMetrics
-    readonly clock: Clock
-    readonly log: Log
-    readonly repeated: RepeatedLines
-  }
-): Disk {
-  const { metrics, clock, log, repeated } = parts
+export function measuredDisk(disk: Disk, { metrics, clock, log, repeated }: Telemetry): Disk {
   if (!metrics.isEnabled) return disk
   const slow = slowStorage(log.named('disk'), repeated)
   return new MeasuredDisk(disk, metrics, {

@@ -120,7 +120,7 @@ interface TopicGauges {
  * topic is deleted. Topics with a slot get series, and so do their partitions, in name order until the series budget is
  * used up. The remainder is aggregated under `__other__`.
  */
-export class PartitionSeries {
+class PartitionSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
   readonly #brokerId: number

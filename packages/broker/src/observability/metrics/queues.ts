@@ -64,7 +64,7 @@ export function queueTopicsOf({ groupId, partitions: all }: Omit<QueueView, 'sta
   return Array.from(byTopic, ([topic, partitions]) => ({ groupId, topic, partitions }))
 }
 
-const KEYS = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
+export const QUEUE_FAMILIES = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
 
 export interface QueueBinding {
   readonly view: Pick<BrokerView, 'queues'>
@@ -81,7 +81,7 @@ export function bindQueues(metrics: BrokerMetrics, { view, groupsMax, budget }: 
   metrics.beforeRender(() => {
     if (queues === null) return
     const seriesMax = budget.roomFor('queues')
-    for (const key of KEYS) cells[key].clear()
+    for (const key of QUEUE_FAMILIES) cells[key].clear()
     fillGauges(cells, queues, { groupsMax: groupsMax(), seriesMax })
     budget.serve('queues', seriesCount(cells))
     queues = null
@@ -122,7 +122,7 @@ function set<View>(cells: Cells, gauges: readonly LagGauge<View>[], view: View):
 }
 
 function seriesCount(cells: Cells): number {
-  return KEYS.reduce((sum, key) => sum + cells[key].size, 0)
+  return QUEUE_FAMILIES.reduce((sum, key) => sum + cells[key].size, 0)
 }
 
 /** Series outlive their last share partition by this long, so that its last events are scraped. */

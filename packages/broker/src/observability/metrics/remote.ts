@@ -5,6 +5,7 @@ import type { StoreView } from '../../cluster-view/remote-view.ts'
 import type { ProbedPartition, RemoteProbe } from '../../tiered/remote-probe.ts'
 import type { Log, LogFields, LogLevel } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import type { Telemetry } from '../telemetry.ts'
 import { backendOf } from './remote-gauges.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete'] as const
@@ -32,13 +33,6 @@ const TASKS = {
 } as const
 type Task = keyof typeof TASKS
 
-export interface RemoteMonitorOptions {
-  readonly url: string
-  readonly metrics: BrokerMetrics
-  readonly log: Log
-  readonly repeated: RepeatedLines
-}
-
 export class RemoteMonitor implements RemoteProbe {
   readonly #url: string
   readonly #backend: string
@@ -53,7 +47,7 @@ export class RemoteMonitor implements RemoteProbe {
   /** The error of the last store check. Undefined until the first check completes. */
   #problem: StoreError | null | undefined
 
-  constructor({ url, metrics: { cells }, log, repeated }: RemoteMonitorOptions) {
+  constructor({ url, metrics: { cells }, log, repeated }: Omit<Telemetry, 'clock'> & { readonly url: string }) {
     this.#url = url
     this.#backend = backendOf(url)
     this.#cells = cells

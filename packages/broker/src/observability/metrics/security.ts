@@ -7,14 +7,7 @@ import type { QuotaProbe } from '../../security/quota/quotas.ts'
 import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
 import type { AuditEvents } from '../audit/audit-events.ts'
 import { clientText, type Log } from '../logs/log.ts'
-import type { RepeatedLines } from '../logs/repeated-lines.ts'
-import type { Telemetry } from '../telemetry.ts'
-
-export interface AuthenticationSinks {
-  readonly log: Log
-  readonly repeated: RepeatedLines
-  readonly audit: AuditEvents | null
-}
+import type { Logging, Telemetry } from '../telemetry.ts'
 
 /** The connection that is authenticating. */
 export interface AuthenticatingClient {
@@ -33,7 +26,7 @@ export function bindScramUsers(metrics: BrokerMetrics, count: () => number): voi
 /** Creates the probe for one connection of a SASL listener. */
 export function bindAuthentication(
   { cells }: BrokerMetrics,
-  { log, repeated, audit }: AuthenticationSinks,
+  { log, repeated, audit }: Logging & { readonly audit: AuditEvents | null },
   { listener, host, connectionId, isUser }: AuthenticatingClient
 ): AuthenticationProbe {
   const clientFields = { listener, client_host: host, connection_id: connectionId }
@@ -70,11 +63,7 @@ export function bindAuthentication(
   }
 }
 
-export interface AuthorizationSinks {
-  readonly log: Log
-  readonly repeated: RepeatedLines
-  readonly image: Pick<MetadataImage, 'acls'>
-}
+type AuthorizationSinks = Logging & { readonly image: Pick<MetadataImage, 'acls'> }
 
 /** A denial is logged once a minute for each combination of principal, host, operation and resource. */
 export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationSinks): AccessProbe {

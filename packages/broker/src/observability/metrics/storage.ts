@@ -8,6 +8,7 @@ import type { DiskWatchProbe } from '../../replica/log-dirs/disk-watch.ts'
 import type { ClockStep, RetentionClockProbe } from '../../replica/retention-clock.ts'
 import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import type { Logging } from '../telemetry.ts'
 
 /** A disk operation that takes longer than this is logged. */
 export const SLOW_STORAGE_MS = 1_000
@@ -178,10 +179,9 @@ export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSou
 /** Reports stalled and full disks. Every series starts at zero. */
 export function bindDisks(
   { cells }: BrokerMetrics,
-  sinks: { readonly log: Log; readonly repeated: RepeatedLines },
+  { log, repeated }: Logging,
   directories: readonly string[]
 ): DiskWatchProbe {
-  const { log, repeated } = sinks
   for (const path of directories) {
     cells.logDirectoryStalls.child(path)
     cells.logDirectorySyncRunning.child(path)

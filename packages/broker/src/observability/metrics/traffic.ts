@@ -155,7 +155,7 @@ class TopicMetrics implements TopicProbe {
 type Api = 'Produce' | 'FetchConsumer'
 
 /** The counters of one topic, or of `__other__`. */
-export class TopicCells {
+class TopicCells {
   readonly messagesIn: Counter
   readonly bytesIn: Counter
   readonly messagesOut: Counter
@@ -193,7 +193,7 @@ export class TopicCells {
  * a topic is deleted, its counts move to `__other__` in the same scrape. So the sum never decreases, at the cost of a
  * spike in the rate of `__other__`. The broker-wide totals are separate counters, and are not affected.
  */
-export class TopicSeries {
+class TopicSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
   #other: TopicCells | null = null

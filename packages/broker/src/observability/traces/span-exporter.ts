@@ -3,6 +3,7 @@ import type { Link } from '@opentelemetry/api'
 import type { OTLPExporterBase, OTLPExporterError } from '@opentelemetry/otlp-exporter-base'
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
 import type { Clock } from '@streambus/base'
+import { atMost } from '@streambus/base/scheduling'
 import type { SpanSpec } from './request-spans.ts'
 import type { TraceContext } from './trace-context.ts'
 
@@ -91,17 +92,10 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     async close(graceMs) {
       // Export failures have already been reported to the probe, batch by batch.
       const sent = provider.shutdown().catch(() => {})
-      await within(sent, graceMs, clock)
+      await atMost(clock, graceMs, sent)
       queue.close(graceMs)
     }
   }
-}
-
-async function within(work: Promise<void>, limitMs: number, clock: Clock): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>()
-  const timer = clock.after(limitMs, resolve)
-  await Promise.race([work, promise])
-  timer.cancel()
 }
 
 /** Gives the SDK ids that were generated in advance, because logs and exemplars need them too. */
@@ -138,10 +132,10 @@ export interface SpanProbe {
 }
 
 /** The capacity of the export queue: about 8 MB, or several seconds of slow and failed requests at the rate limit. */
-export const SPANS_WAITING_MAX = 8_192
+const SPANS_WAITING_MAX = 8_192
 
 /** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
-export class SpanQueue {
+class SpanQueue {
   readonly #probe: SpanProbe
   #waiting = 0
   #isClosed = false
@@ -209,7 +203,7 @@ export function addressesOf(endpoint: string): readonly string[] {
 }
 
 /** `begin` is called for each batch, and returns the callback for that batch's result. */
-export async function openCollector(endpoint: string, begin: (count: number) => ExportCallback): Promise<SpanExporter> {
+async function openCollector(endpoint: string, begin: (count: number) => ExportCallback): Promise<SpanExporter> {
   const [{ OTLPExporterBase: Exporter }, http, { ProtobufTraceSerializer, TraceExporterMetricsHelper }] =
     await Promise.all([
       import('@opentelemetry/otlp-exporter-base'),

@@ -11,7 +11,7 @@ export interface TraceContext {
 }
 
 /** The length of a version 00 header. */
-export const TRACEPARENT_BYTES = 55
+const TRACEPARENT_BYTES = 55
 
 const FORM = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/
 const UNKNOWN_VERSION = 'ff'

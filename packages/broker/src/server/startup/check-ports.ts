@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 import { tryBind } from '../../net/bind-port.ts'
 import { PORT_GIVEN, PORT_WANTED } from '../../rpc/port-release.ts'
+import type { SocketError } from './start-failure.ts'
 
 /** Rejects with the system's error for the first port that the broker requires and cannot bind. */
 export async function checkPorts(config: Config, clock: Clock): Promise<void> {
@@ -18,22 +19,17 @@ export async function checkClientPorts({ listeners, schemaRegistryListener }: Co
 
 const RESPONSE_TIMEOUT_MS = 500
 
-interface ListenError extends NodeJS.ErrnoException {
-  readonly address?: string
-  readonly port?: number
-}
-
 /** Calls `listen`. If a local broker holds the port as its unused inter-broker port, reclaims it and retries. */
 export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
   try {
     return await listen()
   } catch (error) {
-    if (!(await requestPortRelease(error as ListenError, clock))) throw error
+    if (!(await requestPortRelease(error as SocketError, clock))) throw error
     return listen()
   }
 }
 
-async function requestPortRelease({ code, address = '', port }: ListenError, clock: Clock): Promise<boolean> {
+async function requestPortRelease({ code, address = '', port }: SocketError, clock: Clock): Promise<boolean> {
   if (code !== 'EADDRINUSE' || port === undefined) return false
   const { plainSockets, whoIsAt } = await import('@streambus/raft/network')
   const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address

@@ -1,20 +1,17 @@
 // Adds the initial SCRAM users to the cluster, each line at most once, so that a deleted user stays deleted.
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
-import type { Config } from '../../config/load.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import type { Log } from '../../observability/logs/log.ts'
 import { type FirstUser, firstUsers, SEEDED } from '../../security/sasl/first-users.ts'
-
-export interface SeedOptions {
-  readonly config: Config
-  readonly disk: Disk
-  readonly log: Log
-  readonly controller: Commands
-}
+import type { BrokerContext } from '../wiring/context.ts'
 
 /** Rejects with a message for the operator. */
-export async function seedUsers({ config, disk, log, controller }: SeedOptions): Promise<void> {
+export async function seedUsers({
+  config,
+  disk,
+  log,
+  controller
+}: BrokerContext & { readonly controller: Commands }): Promise<void> {
   const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
   const { image } = controller
   // The file holds secrets, so an operator may remove it once it has been applied.

@@ -2,7 +2,7 @@
 import { DiskError } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 
-interface SocketError extends NodeJS.ErrnoException {
+export interface SocketError extends NodeJS.ErrnoException {
   readonly address?: string
   readonly port?: number
 }

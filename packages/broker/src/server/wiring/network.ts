@@ -148,7 +148,7 @@ export async function createRequestPipeline(
   running.connector.attach(pipeline)
   return {
     execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
-    close: how => requests.close(how)
+    close: shutdown => requests.close(shutdown)
   }
 }
 
