@@ -142,7 +142,7 @@ export interface ReplicaCounts {
    */
   readonly offline: number
   /** Local replicas that are online but have corrupt records. */
-  readonly damaged: number
+  readonly corrupt: number
   readonly underReplicated: number
   readonly underMinIsr: number
   /** Replicated partitions whose ISR size equals min.insync.replicas. */

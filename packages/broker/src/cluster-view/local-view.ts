@@ -56,7 +56,7 @@ export interface LocalParts {
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
   /** The paths of the log directories that were empty before this start. */
-  readonly begun: ReadonlySet<string>
+  readonly newPaths: ReadonlySet<string>
   readonly diskWatch: DiskWatch
   readonly coordinators: Coordinators
   readonly lag: { readonly groups: GroupLag }
@@ -92,7 +92,7 @@ const NO_COUNTS: Omit<BrokerCounts, 'pendingRequests'> = {
   pendingDeletion: { topics: 0, replicas: 0 }
 }
 const NO_REPLICAS: ReplicaCounts = {
-  damaged: 0,
+  corrupt: 0,
   led: 0,
   offline: 0,
   underReplicated: 0,
@@ -201,7 +201,7 @@ export class LocalView implements BrokerView {
   }
 
   /** Sets the source of the log recovery progress. */
-  recovering(progress: () => readonly RecoveryView[]): void {
+  setRecoverySource(progress: () => readonly RecoveryView[]): void {
     this.#recovery = progress
   }
 
@@ -248,7 +248,7 @@ export class LocalView implements BrokerView {
 
   logDirectories(): readonly LogDirectoryView[] {
     if (this.#parts === null) return []
-    const { directories, failedDirectories, begun, partitions, quorum, diskWatch } = this.#parts
+    const { directories, failedDirectories, newPaths, partitions, quorum, diskWatch } = this.#parts
     const opened = directories.map(directory => {
       const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
       let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
@@ -257,7 +257,7 @@ export class LocalView implements BrokerView {
       const { space, error } = this.#spaceOf(directory.path, isStalled)
       const { path } = directory
       const state = { refusal: refusal ?? failing, warning, isStalled }
-      return { path, isNew: begun.has(path), usedBytes, space, error, ...state }
+      return { path, isNew: newPaths.has(path), usedBytes, space, error, ...state }
     })
     const failed = failedDirectories.map(({ path, error }) => {
       return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }

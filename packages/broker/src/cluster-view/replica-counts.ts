@@ -24,9 +24,9 @@ export function countReplicas(
   const isOffline = offlineTest(partitions, observer)
   const countsOthers = isController || exitedWithoutController !== null
   // Offline replicas are counted separately.
-  const damaged = [...partitions.damaged()].filter(({ replica }) => replica?.damage != null).length
+  const corrupt = [...partitions.damaged()].filter(({ replica }) => replica?.damage != null).length
   const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
-  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, damaged, laggingBrokers: new Set<number>() }
+  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, corrupt, laggingBrokers: new Set<number>() }
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { index, leader, replicas, isr } = state

@@ -3,7 +3,24 @@ import type { Clock } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import type { MetadataImage, TopicImage } from './image.ts'
 
-/** The subsystems are declared by their shape, because they are in layers above the metadata. */
+// The subsystems are declared by their shape, because they are in layers above the metadata.
+interface LocalReplicas<Assignment> {
+  readonly lateSyncs: PendingSyncs
+  onReopened: (() => void) | null
+  applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
+  straySteps(image: MetadataImage): Iterable<void>
+  follow(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
+  takeAssignments(): readonly Assignment[]
+}
+
+interface PendingSyncs {
+  over(): Promise<void> | null
+}
+
+interface LocalCoordinators {
+  adopt(): void
+}
+
 export interface MetadataPublisherOptions<Assignment> {
   readonly clock: Clock
   readonly nodeId: number
@@ -12,15 +29,8 @@ export interface MetadataPublisherOptions<Assignment> {
     onImage(listener: (changed: ReadonlySet<string>) => Promise<void> | null, known: readonly TopicImage[]): void
     assignDirectories(nodeId: number, assignments: readonly Assignment[]): Promise<unknown>
   }
-  readonly partitions: {
-    readonly lateSyncs: { over(): Promise<void> | null }
-    onReopened: (() => void) | null
-    applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
-    straySteps(image: MetadataImage): Iterable<void>
-    follow(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
-    takeAssignments(): readonly Assignment[]
-  }
-  readonly coordinators: { adopt(): void }
+  readonly partitions: LocalReplicas<Assignment>
+  readonly coordinators: LocalCoordinators
   /** Called first for each change, so that dynamic settings take effect with the record that changed them. */
   readonly applySettings: () => void
 }

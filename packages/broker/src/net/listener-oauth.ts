@@ -19,7 +19,7 @@ export interface OauthOptions {
 }
 
 /** Rejects with a message for the operator. */
-export async function createTokenVerifier(
+export async function openTokenVerifier(
   listener: string,
   settings: ListenerValues,
   { disk, clock, onJwksFailure }: OauthOptions

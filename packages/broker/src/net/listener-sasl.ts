@@ -33,9 +33,9 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
   const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
   const verify = mechanisms.includes('OAUTHBEARER')
-    ? await (await import('./listener-oauth.ts')).createTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
+    ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
-  const conversations: Readonly<Record<MechanismName, () => Conversation>> = {
+  const servers: Readonly<Record<MechanismName, () => Conversation>> = {
     PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
     'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
     'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
@@ -47,7 +47,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     frameBytesMax: common['sasl.server.max.receive.size'],
     reauthMs: mechanism => reauthMs.get(mechanism) ?? 0,
     failureDelayMs: common['connection.failed.authentication.delay.ms'],
-    begin: mechanism => conversations[mechanism]()
+    begin: mechanism => servers[mechanism]()
   }
   const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
   return session =>

@@ -1,5 +1,4 @@
 // A fake of the broker state that metrics and health checks read, with values set by the test.
-
 import type {
   BrokerCounts,
   BrokerStatus,
@@ -81,7 +80,7 @@ export class FakeBrokerView implements BrokerView {
     lagMs: 250
   }
   currentReplicas: ReplicaCounts = {
-    damaged: 0,
+    corrupt: 0,
     led: 0,
     offline: 0,
     underReplicated: 0,

@@ -8,7 +8,7 @@ import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../.
 import { isAboutClient } from '../../net/tls-problems.ts'
 import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
 import type { AuditFields } from '../../security/audit/chain.ts'
-import { Repetitions } from '../../security/audit/repetitions.ts'
+import { type RepetitionLimits, Repetitions } from '../../security/audit/repetitions.ts'
 import { ANONYMOUS, type Session } from '../../security/session.ts'
 import { clientText } from '../logs/log.ts'
 import {
@@ -23,10 +23,10 @@ import {
  * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
  * lines a minute, so an audit log of 1 GiB lasts more than a week.
  */
-const ANONYMOUS_LIMITS = { tellMax: 100, alikeMax: 10 }
-const AUTHENTICATED_LIMITS = { tellMax: 1_000, alikeMax: 1_000 }
+const ANONYMOUS_LIMITS: RepetitionLimits = { tellMax: 100, alikeMax: 10 }
+const AUTHENTICATED_LIMITS: RepetitionLimits = { tellMax: 1_000, alikeMax: 1_000 }
 /** The limits for allowed operations, which `audit.log.allowed` enables. */
-const ALLOWED_LIMITS = { tellMax: 10_000, alikeMax: 10_000 }
+const ALLOWED_LIMITS: RepetitionLimits = { tellMax: 10_000, alikeMax: 10_000 }
 /** Request fields that hold resource names. Config values and passwords are in other fields. */
 const NAME_FIELDS =
   /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/

@@ -203,13 +203,13 @@ function collectPeers({ cells }: BrokerMetrics, { peers, members, reassigning }:
 export function bindReplicas(metrics: BrokerMetrics, view: Pick<BrokerView, 'replicas' | 'offlinePartitions'>): void {
   const { cells } = metrics
   metrics.beforeRender(() => {
-    const { led, offline, damaged, underReplicated, underMinIsr, atMinIsr, preferred, preferredLed } = view.replicas()
+    const { led, offline, corrupt, underReplicated, underMinIsr, atMinIsr, preferred, preferredLed } = view.replicas()
     cells.leaderPartitions.set(led)
     cells.offlinePartitions.set(offline)
     cells.underReplicated.set(underReplicated)
     cells.underMinIsr.set(underMinIsr)
     cells.atMinIsr.set(atMinIsr)
-    cells.offlineReplicas.set(view.offlinePartitions().length + damaged)
+    cells.offlineReplicas.set(view.offlinePartitions().length + corrupt)
     cells.preferredLeaderImbalance.set(preferred === 0 ? 0 : 1 - preferredLed / preferred)
   })
 }

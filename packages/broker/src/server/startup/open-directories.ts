@@ -31,7 +31,7 @@ export interface ClaimedDirectories {
   /** Former ids of the metadata directory. The metadata may still assign partitions to them. */
   readonly formerIds: readonly string[]
   /** The paths of directories that were empty. */
-  readonly begun: ReadonlySet<string>
+  readonly newPaths: ReadonlySet<string>
   /** When this broker created its cluster on an empty disk; null if it did not, or the time is unknown. */
   readonly clusterCreatedMs?: number | null
   readonly failedDirectories: readonly FailedDirectory[]
@@ -46,18 +46,19 @@ export interface ClaimedDirectories {
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
   const { disk, clock, prng, log, cluster } = options
   const claimed = claim(options)
-  const { home, begun } = claimed
+  const { home, newPaths } = claimed
   if (cluster.listener === null)
     return { ...claimed, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
   const { directoryId, formerIds = [] } = await repairLostVote({
     ...options,
     home,
     isJoining: cluster.isJoining,
-    isNewDirectory: begun.has(home.logDirectory),
+    isNewDirectory: newPaths.has(home.logDirectory),
     newId: () => randomUuid(prng),
     onDamage: what => log.error(what, { event: 'metadata_damaged' })
   })
-  if (begun.has(home.logDirectory) && !cluster.isJoining) recordClusterCreation(disk, home.logDirectory, clock.wallMs())
+  if (newPaths.has(home.logDirectory) && !cluster.isJoining)
+    recordClusterCreation(disk, home.logDirectory, clock.wallMs())
   const directoryIds = new Map(claimed.directoryIds).set(home.logDirectory, directoryId)
   return { ...claimed, directoryIds, formerIds, clusterCreatedMs: clusterCreatedMs(disk, home.logDirectory) }
 }
@@ -93,7 +94,12 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   const failedDirectories = openDirectories(disk, values['log.dirs'], opened, mounts)
   const home = metadataHome(disk, opened, cluster.isJoining)
   const directories = opened.map(({ path }) => path)
-  const { clusterId, directoryIds, begun, restored } = claimDirectories({
+  const {
+    clusterId,
+    directoryIds,
+    begun: newPaths,
+    restored
+  } = claimDirectories({
     disk,
     directories,
     nodeId: values['node.id'],
@@ -116,7 +122,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
     const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy or the Raft vote'
     log.error(message, { event: 'metadata_damaged', log_dir: resolve(path) })
   }
-  for (const path of begun) {
+  for (const path of newPaths) {
     const message =
       'a log directory was empty and is used as a new one. If it should have data, its disk may not be mounted'
     log.warn(message, { event: 'log_dir_new', log_dir: resolve(path), cluster_id: clusterId })
@@ -125,7 +131,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
     home,
     clusterId,
     directoryIds,
-    begun: new Set(begun),
+    newPaths: new Set(newPaths),
     failedDirectories,
     unmountedIds: mounts.unmountedIds()
   }

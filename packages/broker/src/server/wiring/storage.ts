@@ -48,7 +48,7 @@ export function createLogChecks(context: StorageContext, probe: LogProbe): LogCh
   const { disk, clock, directories, logChecker: checker = null, settings, view } = context
   const configOf = (topic: TopicImage): LogConfig => topicSettings(topic.configs, settings()).log
   const checks = new LogChecks({ disk, clock, directories, checker, probe, configOf })
-  view.recovering(() => checks.progress())
+  view.setRecoverySource(() => checks.progress())
   return checks
 }
 
