@@ -1,7 +1,6 @@
 // Gathers the backlog of the share groups that this broker coordinates from the leaders of their partitions.
 import { SharedResult, slicedResult } from '@streambus/base/scheduling'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
-import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { BrokerCalls, type BrokerCallsOptions, fromLeaders } from '../broker-calls.ts'
 import type { QueueQuery } from './leader-queues.ts'
@@ -110,12 +109,12 @@ export class GroupQueues {
 
 const QUEUE_SETTING = /^(share|errors\.deadletterqueue)\./
 
+/** The group's effective configs that concern queues. `own` has the group's overrides. */
 export function queueSettings(
-  configs: Pick<ConfigCatalogue, 'describeGroup'>,
+  configs: readonly { readonly name: string; readonly value: string | null }[],
   own: ReadonlyMap<string, string>
 ): QueueSetting[] {
   return configs
-    .describeGroup(own)
     .filter(({ name }) => QUEUE_SETTING.test(name))
     .map(({ name, value }) => ({ name, value: value ?? '', isOwn: own.has(name) }))
 }

@@ -108,7 +108,10 @@ export function createQueues(context: QueuesContext): { shares: SharePartitions;
     image: controller.image,
     shards: () => runtime.shards(),
     shardOf: groupId => runtime.shardOf(groupId),
-    settingsOf: groupId => queueSettings(configs, controller.image.configsOf('group', groupId))
+    settingsOf(groupId) {
+      const own = controller.image.configsOf('group', groupId)
+      return queueSettings(configs.describeGroup(own), own)
+    }
   })
   return { shares, queues }
 }
