@@ -4,7 +4,6 @@
 export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   server: [
     'base/certificates',
-    'base/keystore',
     'cluster',
     'cluster-view',
     'config',
@@ -22,7 +21,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'raft/network',
     'replica',
     'rpc',
-    'schema-registry/log',
     'security',
     'share',
     'storage-log',
@@ -32,6 +30,10 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   http: [
+    'admin',
+    'admin/acl',
+    'admin/changes',
+    'admin/previews',
     'cluster',
     'cluster-view',
     'config',
@@ -55,6 +57,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   observability: [
+    'admin/acl',
     'cluster',
     'cluster-view',
     'config',
@@ -75,6 +78,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   net: ['base/certificates', 'base/keystore', 'config', 'controller', 'handlers', 'metadata', 'protocol', 'security'],
   handlers: [
+    'admin/acl',
     'config',
     'controller',
     'coordinator',
@@ -89,6 +93,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   tiered: [
+    'backup/cut',
     'config',
     'controller',
     'coordinator',
@@ -102,6 +107,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'tiered-storage'
   ],
   'cluster-view': [
+    'admin/acl',
     'cluster',
     'config',
     'controller',
@@ -141,6 +147,9 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'security'
   ],
   controller: [
+    'admin/acl',
+    'admin/replica-plan',
+    'config',
     'metadata',
     'protocol',
     'protocol/records',
@@ -148,6 +157,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'raft/network',
     'replica',
     'rpc',
+    'schema-registry/log',
     'security',
     'storage-log'
   ],
@@ -162,8 +172,8 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log/compaction',
     'wire-client'
   ],
-  metadata: ['protocol', 'rpc', 'security'],
-  config: ['protocol/records', 'security', 'storage-log'],
-  security: ['base/certificates', 'base/keystore', 'protocol'],
+  metadata: ['admin/acl', 'protocol', 'rpc', 'security'],
+  config: ['admin/acl', 'protocol/records', 'security', 'storage-log'],
+  security: ['admin/acl', 'base/certificates', 'base/keystore'],
   rpc: ['protocol']
 }

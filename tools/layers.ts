@@ -21,9 +21,34 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
   // Knows its topic through an interface, and nothing else of the broker.
   'schema-registry': [],
+  // Runs over a client, in the CLI or in a broker.
+  admin: ['base', 'client', 'protocol', 'protocol/records', 'wire-client'],
   // Reads the broker through interfaces of its own.
-  console: ['protocol/records'],
+  console: ['admin/changes', 'admin/lag', 'protocol/records'],
+  // The CLI passes in the broker's metadata code.
+  backup: [
+    'base',
+    'base/node',
+    'base/scheduling',
+    'client',
+    'protocol',
+    'protocol/records',
+    'protocol/transaction-records',
+    'storage-log',
+    'storage-log/verify',
+    // Loaded by a restore from an object store.
+    'tiered-storage',
+    'tiered-storage/open',
+    'wire-client'
+  ],
   broker: [
+    'backup/cut',
+    'admin/acl',
+    'admin/replica-plan',
+    // Loaded by the console's first preview.
+    'admin',
+    'admin/changes',
+    'admin/previews',
     'base',
     // Loaded by brokers that prove to each other who they are.
     'base/certificates',
@@ -57,9 +82,11 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // Validates ACLs and topic settings as the broker does, and schemas with an in-memory registry.
   apply: [
+    'admin',
+    'admin/acl',
+    'admin/changes',
     'base',
     'broker',
-    'broker/access-rules',
     'broker/config',
     'client',
     'protocol',
@@ -69,21 +96,29 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // dump-log and verify-log read the files themselves.
   cli: [
+    'backup',
+    // Loaded by a restore from an object store.
+    'backup/bucket',
+    'admin',
+    'admin/acl',
+    'admin/changes',
+    'admin/doctor',
+    'admin/format',
+    'admin/lag',
+    'admin/mirror',
+    'admin/monitoring',
+    'admin/replica-plan',
     'apply',
     'base',
     'base/keystore',
     'base/node',
     'broker',
-    // Decides as a broker does, for `acl test`.
-    'broker/access-rules',
     'broker/audit',
     // Settings alone, for who starts no broker.
     'broker/config',
     // What is restored becomes a broker of its own before it starts.
     'broker/copied-metadata',
-    // Shows where partitions would go before they do.
     'broker/local-cluster',
-    'broker/replica-plan',
     // A restore writes the metadata of a new cluster before it starts.
     'broker/restored-metadata',
     'broker/secure',
@@ -92,14 +127,10 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',
-    'protocol/transaction-records',
     'schema-registry/codec',
     'schema-registry/typescript',
     'storage-log',
     'storage-log/verify',
-    // Loaded by a restore from an object store.
-    'tiered-storage',
-    'tiered-storage/open',
     'wire-client'
   ],
   // Topics are created as any client does it; the broker's metrics go into a registry of prom-client.
@@ -107,6 +138,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'apply',
     'base',
     'base/node',
+    'base/scheduling',
     'broker',
     'broker/config',
     'broker/inline-compaction',
@@ -119,8 +151,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'schema-registry',
     'schema-registry/codec',
-    'schema-registry/log',
-    'wire-client'
+    'schema-registry/log'
   ],
   bench: [
     'base',
@@ -153,7 +184,7 @@ const FOLDERS_MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, readon
   raft: RAFT_MAY_IMPORT
 }
 
-const LOWEST = ['base', 'base/node', 'base/scheduling', 'base/timers']
+const LOWEST = ['admin/acl', 'base', 'base/node', 'base/scheduling', 'base/timers']
 
 /** The world: files, sockets, time and chance. Who is not listed gets them as parameters. */
 const WORLD_MODULES =
@@ -173,6 +204,9 @@ const WORLD_CALLS = new Set([
 
 /** Where the world may be touched, by the longest prefix that fits. */
 const WORLD_ALLOWED = [
+  // The client of the admin port, and the TLS probe of `doctor`.
+  'packages/admin/src/monitoring/admin-http.ts',
+  'packages/admin/src/doctor/gather-kafka.ts',
   'packages/base/src/node/',
   'packages/broker/src/net/',
   'packages/broker/src/http/',
@@ -198,6 +232,7 @@ const WORLD_ALLOWED = [
   'packages/console/src/assets.ts',
   'packages/console/browser/',
   'packages/apply/src/file/load.ts',
+  'packages/backup/',
   'packages/cli/',
   'packages/testkit/',
   'bench/',
@@ -210,7 +245,6 @@ const WORLD_ALLOWED = [
 const REAL_WORLD_ALLOWED = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
-  'packages/broker/src/server/wiring/history.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
   // Another thread's composition.
   'packages/broker/src/replica/log-dirs/cleaner/worker-main.ts',
@@ -369,7 +403,7 @@ function leavesPackage(file: string, specifier: string): boolean {
   if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
   if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false
   // Simulations and tests outside the packages use the inside of the broker and the CLI through these files only.
-  if (TEST_DOORS.has(file) && ['packages/broker', 'packages/cli'].includes(target)) return false
+  if (TEST_DOORS.has(file) && ['packages/backup', 'packages/broker', 'packages/cli'].includes(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))
 }
 

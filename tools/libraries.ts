@@ -1,11 +1,11 @@
 // Lists the folders that may import each third-party library; tools/layers.ts checks them.
 export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
-  '@opentelemetry/api': ['packages/broker/src/observability/span-exporter.ts'],
+  '@opentelemetry/api': ['packages/broker/src/observability/traces/span-exporter.ts'],
   '@opentelemetry/sdk-trace': ['packages/broker/src/observability/'],
-  '@opentelemetry/otlp-exporter-base': ['packages/broker/src/observability/collector.ts'],
-  '@opentelemetry/otlp-exporter-base/node-http': ['packages/broker/src/observability/collector.ts'],
-  '@opentelemetry/otlp-transformer': ['packages/broker/src/observability/collector.ts'],
-  '@opentelemetry/resources': ['packages/broker/src/observability/span-exporter.ts'],
+  '@opentelemetry/otlp-exporter-base': ['packages/broker/src/observability/traces/span-exporter.ts'],
+  '@opentelemetry/otlp-exporter-base/node-http': ['packages/broker/src/observability/traces/span-exporter.ts'],
+  '@opentelemetry/otlp-transformer': ['packages/broker/src/observability/traces/span-exporter.ts'],
+  '@opentelemetry/resources': ['packages/broker/src/observability/traces/span-exporter.ts'],
   'prom-client': ['packages/metrics/', 'packages/testkit/'],
   preact: ['packages/console/browser/'],
   '@preact/signals': ['packages/console/browser/'],

@@ -63,9 +63,9 @@ test('a member that is told an epoch of before', async () => {
     ...args
   ) {
     const decision = heartbeat.apply(this, args)
-    const { answer } = decision
-    if (++count % 50 !== 0 || answer.memberEpoch < 2) return decision
-    return { ...decision, answer: { ...answer, memberEpoch: answer.memberEpoch - 1 } }
+    const { response } = decision
+    if (++count % 50 !== 0 || response.memberEpoch < 2) return decision
+    return { ...decision, response: { ...response, memberEpoch: response.memberEpoch - 1 } }
   })
   await expectFound('R17 epoch')
 })
@@ -113,9 +113,9 @@ test('a member that is told the member id of another one', async () => {
     ...args
   ) {
     const decision = heartbeat.apply(this, args)
-    const memberId = ++count % 10 === 0 && last !== '' ? last : decision.answer.memberId
-    last = decision.answer.memberId
-    return { ...decision, answer: { ...decision.answer, memberId } }
+    const memberId = ++count % 10 === 0 && last !== '' ? last : decision.response.memberId
+    last = decision.response.memberId
+    return { ...decision, response: { ...decision.response, memberId } }
   })
   await expectFound('R17 identity')
 })
@@ -143,9 +143,9 @@ test('an assignment that its member is never told', async () => {
     ...args
   ) {
     const decision = heartbeat.apply(this, args)
-    const { answer } = decision
-    if (answer.assignment === null || ++count % 5 !== 0) return decision
-    return { ...decision, answer: { ...answer, assignment: null } }
+    const { response } = decision
+    if (response.assignment === null || ++count % 5 !== 0) return decision
+    return { ...decision, response: { ...response, assignment: null } }
   })
   await expectFound('R17 settled')
 })

@@ -44,7 +44,7 @@ test('an offset that goes back to what was committed before', async () => {
 })
 
 test('offsets that outlive their topic', async () => {
-  vi.spyOn(OrphanedOffsets.prototype, 'topicsDeleted').mockReturnValue({ records: [], answer: undefined })
+  vi.spyOn(OrphanedOffsets.prototype, 'topicsDeleted').mockReturnValue({ records: [], response: undefined })
   await expectFound('R16 orphan')
 })
 
@@ -95,10 +95,10 @@ test('a member that the leader does not hear of', async () => {
     if (second === undefined || this.isLeader(second.memberId)) return
     Object.defineProperty(second, 'completeJoin', {
       configurable: true,
-      value(this: typeof second, answer: Parameters<typeof second.completeJoin>[0]) {
+      value(this: typeof second, response: Parameters<typeof second.completeJoin>[0]) {
         const reply = this.joinReply
         this.joinReply = null
-        reply?.({ ...answer, memberId: `${answer.memberId}x` })
+        reply?.({ ...response, memberId: `${response.memberId}x` })
         return reply !== null
       }
     })
@@ -133,10 +133,10 @@ test('a member that is told the member id of another one', async () => {
   let last = ''
   let count = 0
   vi.spyOn(GroupCoordinator.prototype, 'join').mockImplementation(async function (this: GroupCoordinator, ...args) {
-    const answer = await join.apply(this, args)
-    const memberId = ++count % 10 === 0 ? last : answer.memberId
-    last = answer.memberId
-    return { ...answer, memberId }
+    const response = await join.apply(this, args)
+    const memberId = ++count % 10 === 0 ? last : response.memberId
+    last = response.memberId
+    return { ...response, memberId }
   })
   await expectFound('R17 identity')
 })
@@ -166,7 +166,7 @@ test('a heartbeat that is never answered', async () => {
   vi.spyOn(GroupCoordinator.prototype, 'heartbeat').mockImplementation(function (this: GroupCoordinator, ...args) {
     return ++count % 100 === 0 ? new Promise(() => {}) : heartbeat.apply(this, args)
   })
-  await expectFound('answer')
+  await expectFound('response')
 })
 
 test('a handler that throws what no rule expects', async () => {

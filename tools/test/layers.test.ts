@@ -78,7 +78,7 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
-  test.each(['admin/a.ts', 'schemas/a.ts', 'http/console/record-store.ts', 'observability/lag-series.ts'])(
+  test.each(['admin/a.ts', 'schemas/a.ts', 'http/console/record-store.ts', 'observability/metrics/lag.ts'])(
     '%s cannot import local replicas',
     file => {
       for (const target of ['../partition/replica.ts', '../data-access/local-reader.ts', '@streambus/storage-log']) {

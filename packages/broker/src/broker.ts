@@ -2,7 +2,7 @@
 import { atMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
-import { EffectiveSettings } from './config/effective-settings.ts'
+import { EffectiveSettings } from './config/dynamic.ts'
 import { addressText } from './config/listeners.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'

@@ -1,8 +1,8 @@
 import { nodeClock } from '@streambus/base/node'
 import { freePort } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import type { Log } from '../src/observability/log.ts'
-import { warnOfUnreachable } from '../src/server/startup/unreachable-listeners.ts'
+import type { Log } from '../src/observability/logs/log.ts'
+import { warnOfUnreachable } from '../src/server/startup/open-ports.ts'
 
 test('warns of an unreachable advertised address, except of localhost in a container', async () => {
   const port = await freePort()

@@ -7,7 +7,7 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
     'a time; how often each phase is passed is compared, as _count of request_phase_seconds',
   streambus_request_surplus_total:
     'what is left behind a request is known to a decoder alone, and the tally has none but ours',
-  streambus_log_messages_total: 'what is said depends on when things happen; bind-awaited.test.ts has lines of its own',
+  streambus_log_messages_total: 'log lines depend on timing; transactions-and-replication.test.ts checks the count',
   streambus_log_suppressed_total: 'follows a limit per time; repeated-lines.test.ts has a clock of its own',
   streambus_log_dir_stalls_total: 'how long the disk of this machine takes for its syncs',
   streambus_retention_clock_steps_total: 'steps of the clock of this machine',
@@ -36,7 +36,7 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     ['deliveries', 'finished_jobs', 'retries', 'invalid_delays', 'dead_letter_failures', 'errors'].map(name => [
       `streambus_queue_${name}_total`,
-      'the load has no share group; bind-queue-events.test.ts and cluster-queues.test.ts check these'
+      'the load has no share group; queue-events.test.ts and cluster-queues.test.ts check these'
     ])
   ),
   ...Object.fromEntries(
@@ -49,7 +49,7 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
       'cache_reads',
       'collected_objects',
       'collected_bytes'
-    ].map(name => [`streambus_remote_${name}_total`, 'the load has no object store; bind-remote.test.ts checks these'])
+    ].map(name => [`streambus_remote_${name}_total`, 'the load has no object store; remote.test.ts checks these'])
   ),
   streambus_raft_elections_total: 'passes on no wire, and is not told by the files',
   streambus_raft_snapshots_total: 'passes on no wire, and those that were replaced are gone'

@@ -17,7 +17,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ],
     test: 'packages/broker/test/cluster/controller-client.test.ts'
   },
-  bug('c2', 'new replicas get no directory id', 'broker/src/server/metadata-publisher.ts', [
+  bug('c2', 'new replicas get no directory id', 'broker/src/metadata/publisher.ts', [
     'void controller.assignDirectories(nodeId, partitions.takeAssignments())',
     ''
   ]),

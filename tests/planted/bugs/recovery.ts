@@ -137,7 +137,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
   {
     id: '54',
     name: 'metadata is believed without its CRC after a clean stop',
-    file: 'packages/broker/src/controller/quorum/metadata-replay.ts',
+    file: 'packages/broker/src/controller/quorum/legacy-metadata.ts',
     edits: [['if (crc !== readCrc(batch, 0)) {', 'if (false) {']],
     test: 'packages/broker/test/controller/quorum/metadata-quorum.test.ts'
   },

@@ -30,7 +30,9 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     id: '28d',
     name: 'a transaction counts as decided before its marker is committed',
     file: 'packages/broker/src/replica/watermark.ts',
-    edits: [['if (markerOffset >= this.#highWatermark) this.#ending', 'if (markerOffset < 0) this.#ending']],
+    edits: [
+      ['if (markerOffset >= this.#highWatermark) this.#unreplicated', 'if (markerOffset < 0) this.#unreplicated']
+    ],
     test: ACKNOWLEDGE
   },
   {
@@ -100,7 +102,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     id: '33f',
     name: 'compaction of a transaction that nobody has decided',
     file: 'packages/storage-log/src/compaction/transactions.ts',
-    edits: [['Math.min(scan.upToOffset, cut?.baseOffset ?? Number.MAX_SAFE_INTEGER)', 'scan.upToOffset']],
+    edits: [['Math.min(scan.upToOffset, undecidedSegment?.baseOffset ?? Number.MAX_SAFE_INTEGER)', 'scan.upToOffset']],
     test: COMPACTION
   },
   {

@@ -4,6 +4,9 @@
 import '../../../packages/broker/src/server/wiring/remote.ts'
 import '@streambus/schema-registry'
 
+export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
+export { planOf, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
+export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
 export { remoteViewOf } from '../../../packages/broker/src/cluster-view/remote-view.ts'
@@ -16,9 +19,12 @@ export type {
 export { ControllerApis } from '../../../packages/broker/src/controller/controller-apis.ts'
 export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-probe.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/controller/node-ids.ts'
-export { commitOffsets, committedOffsets } from '../../../packages/broker/src/http/console/offsets.ts'
+export {
+  abortTransaction,
+  commitOffsets,
+  committedOffsets
+} from '../../../packages/broker/src/http/console/coordinator-requests.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/http/console/record-store.ts'
-export { abortTransaction } from '../../../packages/broker/src/http/console/transactions.ts'
 export type { MetadataRecord } from '../../../packages/broker/src/metadata/records.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
 export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'
@@ -35,9 +41,7 @@ export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export { LATEST_VERSION, metadataLevelOf } from '../../../packages/broker/src/rpc/table.ts'
 export type { Running } from '../../../packages/broker/src/server/wiring/running.ts'
-export { savedCut } from '../../../packages/cli/src/backup/bucket/saved-cut.ts'
-export { planOf, restoreBrokers } from '../../../packages/cli/src/backup/cluster/restore-brokers.ts'
-export { verifyLogs } from '../../../packages/cli/src/backup/cluster/verify-logs.ts'
+export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata.ts'
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { KafkaStore } from '../../../packages/cli/src/redrive/kafka-store.ts'

@@ -50,7 +50,7 @@ test('a new instance that does not fence the one before', async () => {
   ) {
     const present = this.find(id)
     if (present === undefined) return init.call(this, id, request, nowMs)
-    return { records: [], answer: { producerId: present.producerId, producerEpoch: present.producerEpoch } }
+    return { records: [], response: { producerId: present.producerId, producerEpoch: present.producerEpoch } }
   })
   await expectFound()
 })
@@ -91,8 +91,8 @@ test('a producer that keeps its epoch from one transaction to the next', async (
     producer,
     { isCommit, nowMs }
   ) {
-    const { answer, ...decision } = this.end(id, producer, isCommit, nowMs)
-    return { ...decision, answer: answer === 'ended' ? producer : answer }
+    const { response, ...decision } = this.end(id, producer, isCommit, nowMs)
+    return { ...decision, response: response === 'ended' ? producer : response }
   })
   await expectFound()
 })

@@ -1,6 +1,7 @@
 // Restricts the views to the topics, groups and transactions that a caller may describe.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import type { HttpAccess } from '../security/acl/http-access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView, TransactionView } from './broker-view.ts'
 import type { ClusterView, Gathered } from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'

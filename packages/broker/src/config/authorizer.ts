@@ -1,6 +1,7 @@
 // Creates the authorizer from the settings, and finds the ACLs and users that the settings leave unenforced.
-import { Authorizer } from '../security/acl/authorizer.ts'
-import type { RuleSet } from '../security/acl/rule-set.ts'
+
+import type { RuleSet } from '@streambus/admin/acl'
+import { Authorizer } from '@streambus/admin/acl'
 import type { Config } from './load.ts'
 import type { ConfigValues } from './schema.ts'
 import { superUsersOf } from './settings/access.ts'

@@ -1,6 +1,6 @@
 // Creates and deletes ACLs, with one controller command per request.
 
-import { type AclRule, ruleKey, ruleProblem } from '../security/acl/rule.ts'
+import { type AclRule, ruleKey, ruleProblem } from '@streambus/admin/acl'
 import { NO_ERROR, refuse } from './command-queue.ts'
 import type { Commands, Refusal } from './controller.ts'
 

@@ -22,7 +22,7 @@ import {
 } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import type { ProduceResult } from '../partition-access/local-writer.ts'
+import type { ProduceResult } from '../partition-access/local-access.ts'
 import type { NotLed } from '../replica/commit-queue.ts'
 import type { Appended, Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'

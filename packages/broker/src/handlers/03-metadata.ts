@@ -2,6 +2,8 @@
 // all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in responses; v8: authorized
 // operations, of the cluster up to v10; v12: topics requested by id. v13: a top-level error field. Creation is finished
 // before the response.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import {
   Errors,
   type Input,
@@ -13,7 +15,6 @@ import {
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
 import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'

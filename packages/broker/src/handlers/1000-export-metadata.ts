@@ -1,11 +1,12 @@
 // Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors, type ExportMetadataResponse, exportMetadataApi, type Input } from '@streambus/protocol'
 import { isShownSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 

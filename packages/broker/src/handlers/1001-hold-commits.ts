@@ -1,6 +1,7 @@
 // Handles HoldCommits v0: delays this coordinator's commit markers while a backup reads end offsets.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors, type HoldCommitsResponse, holdCommitsApi, type Input } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 

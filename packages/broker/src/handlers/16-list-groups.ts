@@ -1,7 +1,8 @@
 // Handles ListGroups v0–5: lists the groups that this broker coordinates. v4: filter by state. v5: filter by type.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, listGroupsApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced } from './time-slicing.ts'

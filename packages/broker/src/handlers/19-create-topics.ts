@@ -1,6 +1,8 @@
 // Handles CreateTopics v0–7: creates topics, or only checks whether they could be created. v1: validate_only. −1 counts
 // mean the broker's defaults: from v4 on by the protocol, before that for clients such as KafkaJS. v5: the effective
 // settings. v7: the id.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import {
   type CreateTopicsRequest,
   type CreateTopicsResponse,
@@ -12,7 +14,6 @@ import {
 import type { CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { storedText } from './config-changes.ts'
 import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'

@@ -1,10 +1,11 @@
 // Handles DeleteTopics v0–6: deletes topics by name or id. v3: TOPIC_DELETION_DISABLED. v5: messages. v6: topics by
 // name or id.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type DeleteTopicsResponse, deleteTopicsApi, Errors, type Input, ZERO_UUID } from '@streambus/protocol'
 import type { Commands, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { invalid, THROTTLED } from './errors.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'

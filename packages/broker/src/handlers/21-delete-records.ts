@@ -13,7 +13,7 @@ import {
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
+import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
 import type { Handler } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 

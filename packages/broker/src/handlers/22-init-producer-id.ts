@@ -1,10 +1,11 @@
 // Handles InitProducerId v0–5: gives producers their ids. With a transactional id it fences the previous producer. v3:
 // an existing producer sends its id and epoch (KIP-360). v4: PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, initProducerIdApi } from '@streambus/protocol'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { transactionErrorOf } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

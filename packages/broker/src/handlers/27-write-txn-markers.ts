@@ -1,5 +1,7 @@
 // Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to abort a hanging transaction,
 // which its coordinator does not know. v2: whether the marker bumps the producer epoch (KIP-890).
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { DiskError } from '@streambus/base'
 import {
   type ErrorName,
@@ -12,7 +14,6 @@ import {
 import { AppendRefused } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'

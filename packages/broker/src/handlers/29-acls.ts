@@ -1,5 +1,16 @@
 // Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
 // access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
+
+import type { AclRule } from '@streambus/admin/acl'
+import {
+  CLUSTER_NAME,
+  OPERATION_CODES,
+  PATTERN_CODES,
+  PERMISSION_CODES,
+  RESOURCE_CODES,
+  ruleFilter,
+  wordOf
+} from '@streambus/admin/acl'
 import {
   type CreateAclsRequest,
   createAclsApi,
@@ -12,16 +23,6 @@ import {
 } from '@streambus/protocol'
 import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
 import type { Refusal } from '../controller/controller.ts'
-import type { AclRule } from '../security/acl/rule.ts'
-import { ruleFilter } from '../security/acl/rule-filter.ts'
-import {
-  CLUSTER_NAME,
-  OPERATION_CODES,
-  PATTERN_CODES,
-  PERMISSION_CODES,
-  RESOURCE_CODES,
-  wordOf
-} from '../security/acl/terms.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'

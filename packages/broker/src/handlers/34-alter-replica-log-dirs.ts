@@ -1,7 +1,7 @@
 // Handles AlterReplicaLogDirs v1–2: starts or cancels moves of this broker's replicas between its log directories.
 import { resolve } from 'node:path'
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type AlterReplicaLogDirsRequest, alterReplicaLogDirsApi, type ErrorName, Errors } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 

@@ -1,5 +1,7 @@
 // Handles DescribeLogDirs v1–5: shows the log directories, their free space and their partitions. v3: a top-level
 // error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
@@ -7,7 +9,6 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { HandlerOf } from './handler.ts'
 import type { LogDirPartition, Services } from './services.ts'
 

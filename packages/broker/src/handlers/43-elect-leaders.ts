@@ -1,7 +1,8 @@
 // Handles ElectLeaders v0–2: runs preferred or unclean leader elections.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors, electLeadersApi } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { partitionErrorFields } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

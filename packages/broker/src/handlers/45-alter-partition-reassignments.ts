@@ -1,8 +1,9 @@
 // Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
 import type { Reassignment } from '../controller/cluster-commands.ts'
 import { originalReplicas } from '../controller/reassignment.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { type ErrorFields, partitionErrorFields, standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

@@ -1,8 +1,9 @@
 // Handles ListPartitionReassignments v0: lists the reassignments in progress.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
 import { isMoving } from '../controller/reassignment.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

@@ -1,5 +1,7 @@
 // Handles DescribeClientQuotas and AlterClientQuotas v0–1 (KIP-546): shows and changes the quotas of users and client
 // ids.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import {
   alterClientQuotasApi,
   type DescribeClientQuotasRequest,
@@ -8,7 +10,6 @@ import {
 } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,4 +1,6 @@
 // Handles DescribeUserScramCredentials v0 (KIP-554): lists users and their mechanisms, but never their credentials.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import {
   type DescribeUserScramCredentialsResponse,
   describeUserScramCredentialsApi,
@@ -6,7 +8,6 @@ import {
   type Input
 } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 import { standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,7 +1,8 @@
 // Handles AlterUserScramCredentials v0 (KIP-554): sets and deletes the passwords of users.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type AlterUserScramCredentialsRequest, alterUserScramCredentialsApi } from '@streambus/protocol'
 import { alterScramUsers, type ScramChange } from '../controller/scram-commands.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { credentialOf, SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 import { NO_ERROR, resultFields, standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,7 +1,8 @@
 // Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type DescribeQuorumResponse, describeQuorumApi, Errors, type Input } from '@streambus/protocol'
 import type { MemberProgress, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { addressOf } from './advertised-brokers.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

@@ -1,9 +1,10 @@
 // Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1:
 // validate_only and the upgrade type. v2: no per-feature results.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

@@ -1,6 +1,7 @@
 // Handles UnregisterBroker v0: permanently removes a broker from the cluster.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { unregisterBrokerApi } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

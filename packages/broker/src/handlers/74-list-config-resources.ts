@@ -1,7 +1,8 @@
 // Handles ListConfigResources v0–1: lists topics, brokers, and groups that have settings of their own. v0 lists client
 // metrics subscriptions, of which there are none; v1 any types (KIP-1142).
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, type Input, type ListConfigResourcesResponse, listConfigResourcesApi } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ResourceTypes } from './config-resource.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'

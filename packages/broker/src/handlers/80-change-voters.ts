@@ -1,7 +1,8 @@
 // Handles AddRaftVoter v0–1 and RemoveRaftVoter v0: changes the voters of the metadata quorum (KIP-853).
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { addRaftVoterApi, type RemoveRaftVoterRequest, removeRaftVoterApi } from '@streambus/protocol'
 import type { VoterChange } from '../controller/quorum/quorum-admin.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { standardError } from './errors.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'

@@ -6,7 +6,7 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import { asOutcome } from '../partition-access/access-error.ts'
+import { asOutcome } from '../partition-access/partition-access.ts'
 import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'

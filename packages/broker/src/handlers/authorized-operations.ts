@@ -1,6 +1,7 @@
 // Computes the authorized operations that responses report for clusters, topics and groups.
+
+import { CLUSTER_NAME, OPERATION_CODES, type Operation } from '@streambus/admin/acl'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
-import { CLUSTER_NAME, OPERATION_CODES, type Operation } from '../security/acl/terms.ts'
 
 /** The operations that apply to each resource type. */
 const OPERATIONS = {

@@ -1,11 +1,12 @@
 // Finds out which topic, group or broker a request to show or change settings refers to.
+
+import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { errorFields, invalid } from './errors.ts'
 
 /** Kafka's `ConfigResource.Type` codes. */

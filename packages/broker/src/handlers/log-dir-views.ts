@@ -7,7 +7,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { ReplicaMover } from '../replica/replica-mover.ts'
 import type { DirectorySwitch } from '../replica/switch-directory.ts'
-import type { LogDirPartition, LogDirView } from './35-describe-log-dirs.ts'
+import type { LogDirPartition, LogDirView } from './services.ts'
 
 /** Paths are absolute, as in Kafka. `views` has the entries of `directories` in order, followed by the offline ones. */
 export function logDirViews(

@@ -6,7 +6,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse
 } from '@streambus/protocol'
-import type { Commit } from '../coordinator/group/offsets/offset-verbs.ts'
+import type { Commit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { RequestContext } from './handler.ts'
 

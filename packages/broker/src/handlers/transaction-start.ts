@@ -2,7 +2,7 @@
 import { isTransactional, readBaseSequence, readProducerEpoch, readProducerId } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
-import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
+import type { TransactionStarts } from '../coordinator/transaction/transaction-router.ts'
 import type { Replica } from '../replica/replica.ts'
 
 /** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */

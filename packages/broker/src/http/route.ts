@@ -1,8 +1,9 @@
 // The routes of the admin port: their request and response types, shared helpers, and lookup by method and path.
+
+import type { Operation } from '@streambus/admin/acl'
 import { assert, type Prng } from '@streambus/base'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
-import type { Operation } from '../security/acl/terms.ts'
 
 /** One request as routes see it: no sockets, no streams. */
 export interface AdminRequest {

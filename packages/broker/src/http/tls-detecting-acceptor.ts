@@ -2,11 +2,11 @@
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock } from '@streambus/base'
-import type { Visitor } from '../net/acceptor.ts'
+import type { HandshakeListener } from '../net/acceptor.ts'
 
 /** Performs the server side of a TLS handshake. */
 export interface TlsHandshaker {
-  openStream(accepted: Socket, callbacks: Pick<Visitor, 'entered' | 'refused'>): Socket
+  openStream(accepted: Socket, callbacks: Pick<HandshakeListener, 'entered' | 'refused'>): Socket
 }
 
 export interface TlsDetectingAcceptorOptions {

@@ -1,6 +1,7 @@
 // The current state of the cluster's metadata, built by applying the metadata records in order.
+
+import { RuleSet } from '@streambus/admin/acl'
 import { assert, unreachable } from '@streambus/base'
-import { RuleSet } from '../security/acl/rule-set.ts'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'

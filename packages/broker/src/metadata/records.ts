@@ -1,5 +1,7 @@
 // The metadata record types and their encoding. The msgpackr entry points used here have no native addon, so the
 // `streambus` package can bundle them and needs no install script.
+
+import type { AclRule } from '@streambus/admin/acl'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Shape } from '../rpc/shape.ts'
@@ -11,7 +13,6 @@ import {
   RECORDS,
   SUBJECT_ACL_VERSION
 } from '../rpc/table.ts'
-import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
 import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'

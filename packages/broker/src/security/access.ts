@@ -1,5 +1,5 @@
 // The authorization interface that request handlers use for the principal of a request.
-import type { Operation, ResourceType } from './acl/terms.ts'
+import type { Operation, ResourceType } from '@streambus/admin/acl'
 
 /** The permissions of one client. */
 export interface Access {

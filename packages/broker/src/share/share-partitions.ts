@@ -1,6 +1,7 @@
 // The share partitions that are loaded on this broker.
-import { DataAccessError } from '../partition-access/access-error.ts'
-import { leaderError } from '../partition-access/leader-checks.ts'
+
+import { leaderError } from '../partition-access/local-access.ts'
+import { DataAccessError } from '../partition-access/partition-access.ts'
 import type { NotLed } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'

@@ -2,8 +2,8 @@
 import type { Clock } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { DataAccessError, type Outcome } from '../partition-access/access-error.ts'
 import { WRITE_TIMEOUT_MS } from '../partition-access/cluster-access.ts'
+import { DataAccessError, type Outcome } from '../partition-access/partition-access.ts'
 import type { Route, Router } from '../partition-access/router.ts'
 import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../rpc/share-state.ts'
 

@@ -1,5 +1,5 @@
 // Writes the changes of one share partition to its coordinator, with one write in flight.
-import type { DataAccessError } from '../partition-access/access-error.ts'
+import type { DataAccessError } from '../partition-access/partition-access.ts'
 import type { SharePartitionId, ShareProgress, ShareWrite } from '../rpc/share-state.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { StateStore } from './state-client.ts'

@@ -1,10 +1,10 @@
 // Calls every API with given ACLs, and collects the error codes of the response.
+
+import type { AclRule, Operation, ResourceType } from '@streambus/admin/acl'
 import * as protocol from '@streambus/protocol'
 import { type AnyApi, Errors } from '@streambus/protocol'
 import { expect } from 'vitest'
 import { createAcls } from '../../src/controller/acl-commands.ts'
-import type { AclRule } from '../../src/security/acl/rule.ts'
-import type { Operation, ResourceType } from '../../src/security/acl/terms.ts'
 import { accessWith } from '../access-harness.ts'
 import { batchOf, type DataPlane, openDataPlane } from '../data-plane.ts'
 import { type Permission, requiredAclsOf, type ServedApi } from './required-acls.ts'

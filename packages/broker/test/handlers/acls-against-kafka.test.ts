@@ -1,4 +1,6 @@
 // Runs the ACL cases against Apache Kafka, which must deny the same requests.
+
+import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '@streambus/admin/acl'
 import {
   createAclsApi,
   createTopicsApi,
@@ -9,7 +11,6 @@ import {
 } from '@streambus/protocol'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '../../src/security/acl/terms.ts'
 import { APIS, casesOf, codesFor, codesIn, DENIALS, REQUESTS } from './acl-cases.ts'
 import { REQUIRED_ACLS, requiredAclsOf, type ServedApi } from './required-acls.ts'
 

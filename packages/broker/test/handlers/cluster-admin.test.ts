@@ -306,7 +306,7 @@ describe('DescribeTopicPartitions', () => {
 
   test('a partition whose only replica is fenced lists it as an eligible leader', async () => {
     await admin.cluster.register({ nodeId: 2, host: 'h', port: 1, rack: null, isClean: true, clusterId: 'cluster' })
-    await admin.cluster.changeBroker({ nodeId: 1, isFenced: true, isStopping: false })
+    await admin.cluster.changeBrokerState({ nodeId: 1, isFenced: true, isStopping: false })
     const { topics } = await request({ topics: ['t'] })
     const gone = { errorCode: 5, leaderId: -1, isrNodes: [], eligibleLeaderReplicas: [1], offlineReplicas: [1] }
     expect(topics[0]?.partitions[0]).toMatchObject(gone)

@@ -27,7 +27,7 @@ test.each([0, 1, 2])('ElectLeaders v%d has a result for each requested partition
     { topic: 't', partitionResult: [{ errorCode: 84 }, { partitionId: 7, errorCode: 3 }] },
     { topic: 'none', partitionResult: [{ partitionId: 0, errorCode: 3 }] }
   ])
-  await cluster.changeBroker({ nodeId: 1, isFenced: true, isStopping: false })
+  await cluster.changeBrokerState({ nodeId: 1, isFenced: true, isStopping: false })
   expect(await call(handler, version, { topicPartitions: null })).toMatchObject({
     replicaElectionResults: [{ topic: 't', partitionResult: [{ partitionId: 0, errorCode: 80 }] }]
   })

@@ -1,5 +1,5 @@
 // The table of the ACL permissions that each API requires.
-import type { Operation, ResourceType } from '../../src/security/acl/terms.ts'
+import type { Operation, ResourceType } from '@streambus/admin/acl'
 
 export type Permission = `${Operation} ${ResourceType}`
 

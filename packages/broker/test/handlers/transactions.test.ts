@@ -15,7 +15,7 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
-import { classOf } from '../../src/observability/error-class.ts'
+import { classOf } from '../../src/observability/metrics/response-errors.ts'
 import { CoordinatorError } from '../../src/rpc/coordinator-error.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
@@ -430,9 +430,9 @@ describe.each([
     const { producerId } = await init('tx')
     plane.transactions.runtime.tellAll(shard => {
       const transaction = shard.find('tx')
-      if (transaction === undefined) return { records: [], answer: undefined }
+      if (transaction === undefined) return { records: [], response: undefined }
       const changed = { ...transaction, producerEpoch: 32_766 }
-      return { records: [{ transactionalId: 'tx', transaction: changed }], answer: undefined }
+      return { records: [{ transactionalId: 'tx', transaction: changed }], response: undefined }
     })
     const last = { producerId, producerEpoch: 32_766 }
     expect(await produce('tx', last, 'a', newest)).toBe('NONE')

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { type BatchRecord, readCodec, readDeadLetterOrigin, readRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
-import { DataAccessError } from '../../src/partition-access/access-error.ts'
+import { DataAccessError } from '../../src/partition-access/partition-access.ts'
 import type { DeadLetter } from '../../src/share/dead-letter.ts'
 import { DeadLetterWriter } from '../../src/share/dead-letter-writer.ts'
 

@@ -82,7 +82,7 @@ test('a corrupt leader epoch is not uploaded: a sole replica corrects it, and an
   const { disk, path } = replica.log.lookUp(segments => segments.use(0))
   disk.open(path).write([Buffer.of(4)], 15)
   expect([(await upload())?.lastEpoch, objects[1]]).toEqual([intact?.lastEpoch, objects[0]])
-  replica.isAlone = false
+  replica.updateRoles({ index: 0, leader: 1, leaderEpoch: 1, partitionEpoch: 1, replicas: [1, 2], isr: [1] }, 1)
   await expect(upload()).rejects.toThrow('leader epoch')
   expect([objects.length, replica.isDamaged]).toEqual([2, true])
 })

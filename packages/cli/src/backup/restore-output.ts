@@ -1,6 +1,7 @@
 // Prints the results of `streambus restore`.
 import fs from 'node:fs'
 import path from 'node:path'
+import { formatBytes, printable, shellWord } from '@streambus/admin/format'
 import {
   type BrokerManifest,
   type RestoredBroker,
@@ -15,8 +16,6 @@ import type { OwnCluster } from '@streambus/broker/copied-metadata'
 import { urlsOf } from '@streambus/broker/restored-metadata'
 import { ADMIN } from '@streambus/broker/secure'
 import type { Call, Io } from '../io.ts'
-import { formatBytes, printable } from '../output/format.ts'
-import { shellWord } from '../output/shell.ts'
 import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
 import type { RestoreOptions } from './restore-options.ts'

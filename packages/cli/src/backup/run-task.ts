@@ -1,5 +1,7 @@
 // Connects a backup or a restore to the terminal: the progress line, Ctrl-C, error messages and exit codes.
 
+import { formatBytes, shellWord } from '@streambus/admin/format'
+import { UnreachableError } from '@streambus/admin/monitoring'
 import {
   BackupUsageError,
   CorruptBackupError,
@@ -9,14 +11,10 @@ import {
   TargetNotEmptyError,
   type TaskHost
 } from '@streambus/backup'
-import { DamagedError } from '../damaged-error.ts'
+import { DamagedError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { InterruptedError } from '../interrupted-error.ts'
 import type { Call } from '../io.ts'
-import { formatBytes } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
-import { shellWord } from '../output/shell.ts'
-import { UnreachableError } from '../unreachable-error.ts'
 import { UsageError } from '../usage-error.ts'
 
 export function taskHost(call: Call<{ readonly progress?: boolean }>): TaskHost {

@@ -1,5 +1,7 @@
 // `streambus backup`: copies a broker's log directories, or a whole cluster, into a new directory and checks the copy.
 import path from 'node:path'
+import { formatBytes, shellArguments } from '@streambus/admin/format'
+import { UnreachableError } from '@streambus/admin/monitoring'
 import {
   type BrokerBackup,
   backupBroker,
@@ -16,10 +18,7 @@ import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { sayTryingAgain, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatBytes } from '../output/format.ts'
-import { shellArguments } from '../output/shell.ts'
 import { printJson } from '../output/table.ts'
-import { UnreachableError } from '../unreachable-error.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface BackupOptions {

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { formatBytes, formatDuration, formatTimestamp } from '@streambus/admin/format'
 import {
   type BrokerManifest,
   readManifest,
@@ -24,7 +25,6 @@ import {
 import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatBytes, formatDuration, formatTimestamp } from '../output/format.ts'
 import { printJson, printTable } from '../output/table.ts'
 import { parseTime } from '../time-text.ts'
 import { UsageError } from '../usage-error.ts'

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { copySecure } from '@streambus/backup'
 import { loadConfig } from '@streambus/broker/config'
 import {
   filesIn,
@@ -11,7 +12,6 @@ import {
 } from '@streambus/broker/secure'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, expect, test } from 'vitest'
-import { copySecure } from '../../src/backup/copy-secure.ts'
 import { run } from '../fake-io.ts'
 
 const directory = tempDir('secure')

@@ -1,7 +1,6 @@
 // Defines the metrics of the admin port, of trace export and of the broker's own log.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-
 const signal = { labels: ['signal'] } as const
 
 export const adminMetrics = {

@@ -1,7 +1,6 @@
 // Defines the metrics of client connections by listener.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-
 const perListener = { labels: ['listener'] } as const
 
 export const connectionMetrics = {

@@ -76,7 +76,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [SOLE_REPLICAS_FILE, 'other'],
   // The ids of a broker's log directories: broker/src/replica/log-dirs/mount-check.ts.
   ['.log-dirs', 'other'],
-  // The time that retention trusted last: broker/src/replica/trusted-time-file.ts.
+  // The time that retention trusted last: broker/src/replica/retention-clock.ts.
   ['retention-clock-checkpoint', 'other']
 ])
 

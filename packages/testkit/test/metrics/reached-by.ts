@@ -3,14 +3,14 @@ import type { MetricKey } from '@streambus/metrics'
 
 /** Tests, below `packages/`, that move what an ordinary scenario does not: errors, short waits, other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
-  'broker/test/observability/bind-lag.test.ts': ['consumerGroupLostRecords'],
+  'broker/test/observability/metrics/lag.test.ts': ['consumerGroupLostRecords'],
   'broker/test/handlers/fetch/fetch-sessions.test.ts': [
     'fetchSessions',
     'fetchSessionPartitions',
     'fetchSessionEvictions',
     'fetchSessionRejections'
   ],
-  'broker/test/observability/bind-remote.test.ts': [
+  'broker/test/observability/metrics/remote.test.ts': [
     'remoteStoreUsable',
     'remoteUploadLagBytes',
     'remoteUploadLagSeconds',
@@ -31,7 +31,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'remoteCollectedBytes',
     'backupCutDuration'
   ],
-  'broker/test/observability/bind-queues.test.ts': [
+  'broker/test/observability/metrics/queues.test.ts': [
     'queueWorkers',
     'queueBacklog',
     'queueRunnable',
@@ -40,7 +40,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'queueRetentionHeadroom',
     'queueUnknownPartitions'
   ],
-  'broker/test/observability/bind-queue-events.test.ts': [
+  'broker/test/observability/metrics/queue-events.test.ts': [
     'queueDeliveries',
     'queueFinishedJobs',
     'queueRetries',
@@ -50,7 +50,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   ],
   'cli/test/cluster-lag.test.ts': ['consumerGroupLagUnknownPartitions'],
   'testkit/test/schemas/validation.test.ts': ['schemaIdFailures'],
-  'broker/test/observability/bind-state.test.ts': [
+  'broker/test/observability/metrics/state.test.ts': [
     'recoveryRemaining',
     'shutdownInProgress',
     'topicsPendingDeletion',
@@ -60,8 +60,8 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'logDirectoryOffline'
   ],
   'metrics/test/broker-metrics.test.ts': ['metricsSeriesDropped'],
-  'broker/test/observability/bind-requests.test.ts': ['requestFailures', 'requestSurplus'],
-  'broker/test/observability/bind-probes.test.ts': [
+  'broker/test/observability/metrics/requests.test.ts': ['requestFailures', 'requestSurplus'],
+  'broker/test/observability/metrics/probes.test.ts': [
     'connectionsRejected',
     'recoveryCutBytes',
     'recoveryTailsKept',
@@ -75,15 +75,15 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'retentionClockSteps',
     'retentionClockBehind'
   ],
-  'broker/test/observability/bind-sockets.test.ts': [
+  'broker/test/observability/metrics/sockets.test.ts': [
     'connectionsBackpressured',
     'connectionsThrottled',
     'socketBuffered',
     'responseQueueSize',
     'clientSoftware'
   ],
-  'broker/test/observability/partition-series.test.ts': ['partitionUnderReplicated', 'partitionLsoLag'],
-  'broker/test/observability/bind-metadata.test.ts': [
+  'broker/test/observability/metrics/partition-series.test.ts': ['partitionUnderReplicated', 'partitionLsoLag'],
+  'broker/test/observability/metrics/metadata.test.ts': [
     'offlinePartitions',
     'leaderElections',
     'leaderElectionDuration',
@@ -105,15 +105,15 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'unflushedMessages',
     'unflushedOldest'
   ],
-  'broker/test/observability/bind-groups.test.ts': ['consumerGroupHeartbeatExpirations', 'offsetExpirations'],
-  'broker/test/observability/measured-disk.test.ts': ['storageErrors', 'storageInFlight'],
-  'broker/test/observability/bind-authorization.test.ts': [
+  'broker/test/observability/metrics/groups.test.ts': ['consumerGroupHeartbeatExpirations', 'offsetExpirations'],
+  'broker/test/observability/metrics/measured-disk.test.ts': ['storageErrors', 'storageInFlight'],
+  'broker/test/observability/metrics/authorization.test.ts': [
     'acls',
     'authorizationChecks',
     'authorizationDenials',
     'authorizationDecisions'
   ],
-  'broker/test/observability/bind-audit.test.ts': [
+  'broker/test/observability/audit/audit-trail.test.ts': [
     'auditEventsLogged',
     'auditEvents',
     'auditDropped',
@@ -121,9 +121,9 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'auditQueueSize',
     'auditLastEvent'
   ],
-  'broker/test/observability/bind-quotas.test.ts': ['quotas', 'quotaThrottled', 'quotaThrottle'],
+  'broker/test/observability/metrics/quotas.test.ts': ['quotas', 'quotaThrottled', 'quotaThrottle'],
   'broker/test/replica/replication/purge-wait.test.ts': ['compactionPurgeHeld'],
-  'broker/test/observability/bind-cleaner.test.ts': [
+  'broker/test/observability/metrics/cleaner.test.ts': [
     'compactionFailures',
     'compactionUncleanable',
     'compactionMaxDirtyRatio',
@@ -133,8 +133,8 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   'broker/test/http/server.test.ts': ['httpRequestsInFlight'],
   'broker/test/http/connections.test.ts': ['httpRateLimited'],
   'testkit/test/tracing.test.ts': ['otelSpans', 'otelExport'],
-  'broker/test/observability/span-exporter.test.ts': ['otelQueueSize', 'otelExportErrors'],
-  'broker/test/observability/bind-awaited.test.ts': [
+  'broker/test/observability/traces/span-exporter.test.ts': ['otelQueueSize', 'otelExportErrors'],
+  'broker/test/observability/metrics/transactions-and-replication.test.ts': [
     'replicationLatency',
     'isrShrinks',
     'isrExpands',
@@ -161,8 +161,8 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'transactionMarkersPending',
     'transactionMarkerErrors'
   ],
-  'broker/test/observability/repeated-lines.test.ts': ['logSuppressed'],
-  'broker/test/observability/bind-authentication.test.ts': [
+  'broker/test/observability/logs/repeated-lines.test.ts': ['logSuppressed'],
+  'broker/test/observability/metrics/authentication.test.ts': [
     'authenticationAttempts',
     'authenticationFailures',
     'saslAuthentications',
@@ -172,7 +172,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'expiredConnections',
     'scramUsers'
   ],
-  'broker/test/observability/bind-tls.test.ts': [
+  'broker/test/observability/metrics/tls.test.ts': [
     'tlsHandshakes',
     'tlsHandshakeDuration',
     'tlsConnections',

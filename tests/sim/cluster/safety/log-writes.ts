@@ -38,13 +38,13 @@ function appending<T>(log: Log, batches: Buffer, write: () => T): T {
 }
 
 // oxlint-disable-next-line unbound-method -- each is applied to its log below
-const { append, appendFollowed, restartAt } = Log.prototype
+const { append, appendAsFollower, restartAt } = Log.prototype
 Log.prototype.append = function (this: Log, ...args) {
   const [bytes, start, end] = args
   return appending(this, bytes.subarray(start, end), () => append.apply(this, args))
 }
-Log.prototype.appendFollowed = function (this: Log, ...args) {
-  appending(this, args[0], () => appendFollowed.apply(this, args))
+Log.prototype.appendAsFollower = function (this: Log, ...args) {
+  appending(this, args[0], () => appendAsFollower.apply(this, args))
 }
 Log.prototype.restartAt = function (this: Log, offset) {
   restartAt.call(this, offset)

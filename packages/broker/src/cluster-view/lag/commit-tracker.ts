@@ -1,7 +1,6 @@
 // Records each commit in its window, with the lag right after it and the records that it skipped.
 import type { Clock, Timer } from '@streambus/base'
-import type { GroupPartition } from '../../coordinator/group/offsets/offset-listener.ts'
-import type { CommittedOffset } from '../../coordinator/group/offsets/offset-store.ts'
+import type { CommittedOffset, GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import { lagOf, type PartitionBounds } from '../../partition-access/backlog/backlog.ts'
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
 import { type CommitWindow, CommitWindows } from './commit-window.ts'

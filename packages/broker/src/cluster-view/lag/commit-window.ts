@@ -1,5 +1,5 @@
 // Keeps the last few offset commits of each group and partition, for Burrow's rules.
-import type { GroupPartition } from '../../coordinator/group/offsets/offset-listener.ts'
+import type { GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import type { CommitSample } from './burrow.ts'
 
 const FIELDS = 3

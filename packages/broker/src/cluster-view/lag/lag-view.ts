@@ -1,6 +1,6 @@
 // The lag of a group and of its partitions, as metrics and the admin API show it. Null always means unknown.
 import type { Group } from '../../coordinator/group/group.ts'
-import type { GroupPartition } from '../../coordinator/group/offsets/offset-listener.ts'
+import type { GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import { type Backlog, lagOf, RECENT_MS } from '../../partition-access/backlog/backlog.ts'
 import { type LagStatus, statusOf, worstOf } from './burrow.ts'
 import { type CommitWindow, WINDOW_WIDTH_MS } from './commit-window.ts'

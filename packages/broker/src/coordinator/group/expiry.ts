@@ -74,7 +74,7 @@ export class Expiry<G extends Group> {
       for (const group of expiredGroups) forget(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
     }
-    return { records: [...tombstones.records, ...groupTombstones], answer: undefined, committed }
+    return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }
   }
 
   #next(): G | null {

@@ -113,13 +113,13 @@ export class GroupCoordinator {
       const offsets = shard.offsetsOf(groupId, caller)
       if (wanted === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
-        return { records: [], answer: allOffsets(offsets, isUnstable), confirmsLeadership: true }
+        return { records: [], response: allOffsets(offsets, isUnstable), confirmsLeadership: true }
       }
-      const answer = wanted.map(({ topic, partition }) => {
+      const response = wanted.map(({ topic, partition }) => {
         const committed = offsets.get(topic)?.get(partition) ?? null
         return { topic, partition, committed, isUnstable: shard.isUnstable(groupId, topic, partition) }
       })
-      return { records: [], answer, confirmsLeadership: true }
+      return { records: [], response, confirmsLeadership: true }
     })
   }
 
@@ -137,7 +137,7 @@ export class GroupCoordinator {
   describe(groupId: string): Promise<GroupDescription | null> {
     return this.#runtime.decide(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group?.type === 'classic' ? describeClassic(group) : null }
+      return { records: [], response: group?.type === 'classic' ? describeClassic(group) : null }
     })
   }
 
@@ -145,17 +145,20 @@ export class GroupCoordinator {
   describeConsumer(groupId: string): Promise<ConsumerDescription | null> {
     return this.#runtime.decide(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null }
+      return {
+        records: [],
+        response: group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null
+      }
     })
   }
 
   /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly GroupSummary[]> {
     const { responses, isLoading } = await this.#runtime.executeAll(shard => {
-      const answer = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
+      const response = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
         return { groupId, protocolType: protocolTypeName, state: stateName, type }
       })
-      return { records: [], answer }
+      return { records: [], response }
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     return responses.flat()

@@ -145,7 +145,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once. */
-  join(groupId: string, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): GroupResult {
+  join(groupId: string, request: JoinRequest, reply: (response: JoinResponse) => void, nowMs: number): GroupResult {
     const { memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
     if (sessionTimeoutMs < sessionTimeoutMinMs || sessionTimeoutMs > sessionTimeoutMaxMs) {
@@ -172,7 +172,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once, unless it throws CoordinatorError. */
-  sync(groupId: string, request: SyncRequest, reply: (answer: SyncResponse) => void, nowMs: number): GroupResult {
+  sync(groupId: string, request: SyncRequest, reply: (response: SyncResponse) => void, nowMs: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
     return this.#consumer.classicMembers.sync(group, request, reply)
@@ -263,9 +263,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     if (!withMembers) group.checkDeletion()
     const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shares.records]
-    if (offsets.hasMore || shares.hasMore) return { records, answer: false }
+    if (offsets.hasMore || shares.hasMore) return { records, response: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
-    return { records: [...records, ...group.tombstones()], answer: true, committed }
+    return { records: [...records, ...group.tombstones()], response: true, committed }
   }
 
   #replayOffset({ groupId, topic, partition, value }: OffsetRecord): void {

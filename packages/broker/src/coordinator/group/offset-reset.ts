@@ -19,7 +19,7 @@ export function offsetResetHandlers(
         )
         return {
           records: [],
-          answer: shard.find(groupId) === undefined ? null : offsets,
+          response: shard.find(groupId) === undefined ? null : offsets,
           confirmsLeadership: true as const
         }
       }),
@@ -36,14 +36,14 @@ export function offsetResetHandlers(
           })
         const result =
           commits.length === 0
-            ? { records: [], answer: [] as readonly ErrorName[], confirmsLeadership: true as const }
+            ? { records: [], response: [] as readonly ErrorName[], confirmsLeadership: true as const }
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
-        const errors = result.answer.values()
-        const answer = resets.map(({ from }, at) => {
+        const errors = result.response.values()
+        const response = resets.map(({ from }, at) => {
           const previous = found[at] ?? null
           return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
         })
-        return { ...result, answer }
+        return { ...result, response }
       })
   }
 }

@@ -10,7 +10,7 @@ export interface DeferredResponse {
 }
 
 interface Entry {
-  readonly answer: DeferredResponse
+  readonly response: DeferredResponse
   /** The deadline on the monotonic clock. */
   readonly dueMs: number
 }
@@ -32,17 +32,17 @@ export class DeferredResponses {
     return this.#head === this.#entries.length
   }
 
-  push(answer: DeferredResponse): void {
+  push(response: DeferredResponse): void {
     const timeoutMs = this.#timeoutMs()
-    this.#entries.push({ answer, dueMs: this.#clock.monotonicMs() + timeoutMs })
+    this.#entries.push({ response, dueMs: this.#clock.monotonicMs() + timeoutMs })
     this.#timer ??= this.#clock.after(timeoutMs, () => this.#expire())
   }
 
   advance(highWatermark: number): void {
     for (let entry = this.#entries[this.#head]; entry !== undefined; entry = this.#entries[this.#head]) {
-      if (entry.answer.endOffset > highWatermark) break
+      if (entry.response.endOffset > highWatermark) break
       this.#head++
-      entry.answer.committed()
+      entry.response.committed()
     }
     this.#compact()
   }
@@ -53,7 +53,7 @@ export class DeferredResponses {
     this.#entries = []
     this.#head = 0
     this.#compact()
-    for (const { answer } of entries) answer.timedOut()
+    for (const { response } of entries) response.timedOut()
   }
 
   #expire(): void {
@@ -65,7 +65,7 @@ export class DeferredResponses {
         break
       }
       this.#head++
-      entry.answer.timedOut()
+      entry.response.timedOut()
     }
     this.#compact()
   }

@@ -145,11 +145,11 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     try {
       const result = run(this.#shard, this.#options.clock.wallMs())
       const responded = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
-      const [answer] = await Promise.all([
+      const [response] = await Promise.all([
         responded,
         result.confirmsLeadership === true ? this.#confirmLeadership() : undefined
       ])
-      return answer
+      return response
     } catch (error) {
       if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName)) await this.#confirmLeadership()
       throw error
@@ -187,7 +187,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       this.#endOffset = appended.lastOffset + 1
       this.leadership.commitLater(appended)
       this.#shard.transactionEnded?.(marker.producerId, marker.isCommit, marker.timestamp)
-      this.#applyResult({ records: [], answer: undefined }, resolve, reject)
+      this.#applyResult({ records: [], response: undefined }, resolve, reject)
     })
   }
 
@@ -238,8 +238,12 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
   }
 
-  #applyResult<T>(result: CoordinatorResult<R, T>, resolve: (answer: T) => void, reject: (error: Error) => void): void {
-    const { records, answer, committed, failed } = result
+  #applyResult<T>(
+    result: CoordinatorResult<R, T>,
+    resolve: (response: T) => void,
+    reject: (error: Error) => void
+  ): void {
+    const { records, response, committed, failed } = result
     if (records.length > 0) {
       let writtenMs: number
       try {
@@ -256,7 +260,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
     const done = (): void => {
       committed?.()
-      resolve(answer)
+      resolve(response)
     }
     if (this.#endOffset <= this.leadership.replica.highWatermark) return done()
     this.#pending.push({

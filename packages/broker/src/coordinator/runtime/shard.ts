@@ -8,7 +8,7 @@ export interface CoordinatorResult<R, T> {
   /** The records belong to a transaction of this producer, and take effect when it is committed. */
   readonly transaction?: TransactionalWrite
   /** The response. It is sent once all records so far are committed, so it never reveals state that may be lost. */
-  readonly answer: T
+  readonly response: T
   /**
    * For reads that must not be stale: the response waits until this broker has confirmed that it is still the leader.
    */
@@ -75,7 +75,7 @@ export interface RecordFormat<R> {
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
-const NOTHING: CoordinatorResult<never, void> = { records: [], answer: undefined }
+const NOTHING: CoordinatorResult<never, void> = { records: [], response: undefined }
 
 /** A result without records or a response. */
 export function nothing(): CoordinatorResult<never, void> {

@@ -104,14 +104,14 @@ export class TransactionCoordinator {
   /** Resolves with null for an unknown transactional id. */
   describe(transactionalId: string): Promise<Transaction | null> {
     return this.#executeAndAwaitHold(transactionalId, shard => {
-      return { records: [], answer: shard.find(transactionalId) ?? null }
+      return { records: [], response: shard.find(transactionalId) ?? null }
     })
   }
 
   /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly Transaction[]> {
     const { responses, isLoading } = await this.#runtime.executeAll(shard => {
-      return { records: [], answer: [...shard.transactions()] }
+      return { records: [], response: [...shard.transactions()] }
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     const all = responses.flat()
@@ -131,13 +131,13 @@ export class TransactionCoordinator {
   ): Promise<Exclude<T, 'ending'>> {
     let seen: Transaction | undefined
     try {
-      const answer = await this.#execute(transactionalId, (shard, nowMs) => {
+      const response = await this.#execute(transactionalId, (shard, nowMs) => {
         seen = shard.find(transactionalId)
         return run(shard, nowMs)
       })
       // If the decision's own request timed out, its markers have not begun, and a hold would not wait for them.
       if (seen !== undefined) this.#runtime.shardOf(transactionalId)?.decided(seen)
-      return answer
+      return response
     } finally {
       await this.#awaitCommitHold(transactionalId)
     }
@@ -156,8 +156,8 @@ export class TransactionCoordinator {
 
   /** Allocates a producer id only if `run` needs one, and then calls it again. */
   async #withProducerId<T>(run: (newProducerId: number | null) => Promise<T | 'needs-id'>): Promise<T> {
-    const answer = await run(null)
-    if (answer !== 'needs-id') return answer
+    const response = await run(null)
+    if (response !== 'needs-id') return response
     return (await run(await this.#options.producerIds.take())) as T
   }
 
@@ -175,8 +175,8 @@ export class TransactionCoordinator {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + COMPLETION_WAIT_MS_MAX
     for (;;) {
-      const answer: T = await this.#runtime.decide(transactionalId, run)
-      if (answer !== ('ending' satisfies RetryReason)) return answer as Exclude<T, 'ending'>
+      const response: T = await this.#runtime.decide(transactionalId, run)
+      if (response !== ('ending' satisfies RetryReason)) return response as Exclude<T, 'ending'>
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
         throw new CoordinatorError(

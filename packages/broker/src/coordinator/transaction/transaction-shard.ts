@@ -146,7 +146,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
     if (present.state === 'Ongoing') {
       const resumed = { resumedEpoch: current?.producerEpoch ?? -1 }
-      return this.#abort({ ...present, ...resumed }, { nowMs, reason: 'fenced', answer: 'ending' })
+      return this.#abort({ ...present, ...resumed }, { nowMs, reason: 'fenced', response: 'ending' })
     }
     if (isRetry) return respond({ producerId, producerEpoch })
     const resumed = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
@@ -196,7 +196,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const present = this.#existing(transactionalId, producer)
     const { state } = present
     if (state === 'Ongoing') {
-      if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', answer: 'ended' })
+      if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', response: 'ended' })
       return this.#prepare({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
     }
     // The request is a retry after a lost response.
@@ -278,29 +278,29 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const present = this.#transactions.get(transactionalId)
     if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
       throw coordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
-    return { records: [{ transactionalId, transaction: null }], answer: undefined }
+    return { records: [{ transactionalId, transaction: null }], response: undefined }
   }
 
   /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
-  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): ShardResult<T> {
-    const { nowMs: updatedMs, reason, answer } = of
+  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
+    const { nowMs: updatedMs, reason, response } = of
     this.#reasons.set(present.transactionalId, reason)
     // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
     // by 1, so that the producer's own abort succeeds as a retry and it can continue.
     const step = present.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
       reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + step, LAST_EPOCH)
-    return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, answer)
+    return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, response)
   }
 
-  #prepare<T>(transaction: Transaction, answer: T): ShardResult<T> {
+  #prepare<T>(transaction: Transaction, response: T): ShardResult<T> {
     const { timers } = this.#options
     const committed = (): void => this.decided(transaction)
     // The record may be in the log although its commit timed out. The markers must start once it is committed.
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }
-    return { ...write(transaction, answer), committed, failed }
+    return { ...write(transaction, response), committed, failed }
   }
 
   #onStateChange(transactionalId: string, transaction: Transaction | null): void {
@@ -318,7 +318,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   #timeOut(transactionalId: string, nowMs: number): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present?.state !== 'Ongoing') return nothing()
-    return this.#abort(present, { nowMs, reason: 'timeout', answer: undefined })
+    return this.#abort(present, { nowMs, reason: 'timeout', response: undefined })
   }
 
   #ended(transactionalId: string): void {
@@ -342,7 +342,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       characters += transaction.transactionalId.length
     }
     timers.setSweep(EXPIRY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
-    return { records, answer: undefined }
+    return { records, response: undefined }
   }
 
   /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
@@ -388,12 +388,12 @@ function coordinatorError(errorName: ErrorName, message: string): CoordinatorErr
   return new CoordinatorError(errorName, message)
 }
 
-function respond<T>(answer: T): ShardResult<T> {
-  return { records: [], answer }
+function respond<T>(response: T): ShardResult<T> {
+  return { records: [], response }
 }
 
-function write<T>(transaction: Transaction, answer: T): ShardResult<T> {
-  return { records: [{ transactionalId: transaction.transactionalId, transaction }], answer }
+function write<T>(transaction: Transaction, response: T): ShardResult<T> {
+  return { records: [{ transactionalId: transaction.transactionalId, transaction }], response }
 }
 
 function optionalCallback(committed: (() => void) | undefined): { readonly committed?: () => void } {

@@ -3,7 +3,7 @@ import type { ShareFetchRequest } from '@streambus/protocol'
 import type { NotLed } from '../../replica/commit-queue.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { Session } from '../../security/session.ts'
-import { fingerprint } from '../../share/job.ts'
+import { fingerprint } from '../../share/in-flight-record.ts'
 import type { SharePartition } from '../../share/share-partition.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 

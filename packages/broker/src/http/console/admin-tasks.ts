@@ -15,8 +15,8 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/i
 import { explicitConfigs } from '../../metadata/min-in-sync.ts'
 import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
 import { type LocalConnector, LocalRequestFailed } from '../../net/pipeline/local-connection.ts'
-import type { AuditEvents } from '../../observability/audit-events.ts'
-import { clientText, type Log } from '../../observability/log.ts'
+import type { AuditEvents } from '../../observability/audit/audit-events.ts'
+import { clientText, type Log } from '../../observability/logs/log.ts'
 import type { MountedApi, MountedRequest } from '../mounted.ts'
 
 const CLIENT_ID = 'streambus-console'

@@ -1,4 +1,15 @@
 // Describes the changes in a request, and which were rejected, for the audit log. Never includes secrets.
+
+import type { AclRule } from '@streambus/admin/acl'
+import {
+  OPERATION_CODES,
+  PATTERN_CODES,
+  PERMISSION_CODES,
+  RESOURCE_CODES,
+  ruleText,
+  WILDCARD,
+  wordOf
+} from '@streambus/admin/acl'
 import {
   type AddRaftVoterRequest,
   type AlterClientQuotasRequest,
@@ -45,16 +56,6 @@ import {
   ZERO_UUID
 } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { AclRule } from '../../security/acl/rule.ts'
-import {
-  OPERATION_CODES,
-  PATTERN_CODES,
-  PERMISSION_CODES,
-  RESOURCE_CODES,
-  WILDCARD,
-  wordOf
-} from '../../security/acl/terms.ts'
-import { ruleText } from '../../security/acl/words.ts'
 import { SCRAM_CODES } from '../../security/sasl/scram-credential.ts'
 
 export interface ChangeContext {

@@ -1,6 +1,6 @@
 // Logs slow and failed requests, and closed or rejected connections. The debug level logs all of them.
 import { CLOSED_BY_PEER, type ConnectionEnd } from '../../net/connection.ts'
-import type { ConnectionLog } from '../../net/connection-log.ts'
+import type { ConnectionLog } from '../../net/listener.ts'
 import type { RequestTrack, Surplus } from '../../net/pipeline/request-probe.ts'
 import type { Session } from '../../security/session.ts'
 import type { PhaseSpan } from '../request-phases.ts'

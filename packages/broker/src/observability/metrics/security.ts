@@ -1,7 +1,7 @@
 // Reports SASL authentication, ACL decisions, TLS and quota throttling to the metrics and the log.
 import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { TlsProbe } from '../../net/tls-probe.ts'
+import type { TlsProbe } from '../../net/connection-probe.ts'
 import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
 import type { QuotaProbe } from '../../security/quota/quotas.ts'
 import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'

@@ -1,7 +1,7 @@
 // Checks every log directory at least once a second for stalled fsyncs and low disk space.
 import { assert, type Clock, type Disk, type DiskError, type Timer } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { DiskLimits } from '../../config/disk-limits.ts'
+import type { DiskLimits } from '../../config/settings/disk.ts'
 import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState } from './directory-state.ts'
 import { type SpaceProbe, SpaceWatch } from './space-watch.ts'

@@ -2,7 +2,7 @@
 
 import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
-import type { DiskLimits } from '../../config/disk-limits.ts'
+import type { DiskLimits } from '../../config/settings/disk.ts'
 import type { DirectoryState } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 

@@ -1,6 +1,6 @@
 // Monitors slow fsyncs: first warns, then rejects producers, and finally exits the process.
 import { DiskError } from '@streambus/base'
-import type { DiskLimits } from '../../config/disk-limits.ts'
+import type { DiskLimits } from '../../config/settings/disk.ts'
 import type { DirectoryState } from './directory-state.ts'
 
 export interface StallWatchOptions {

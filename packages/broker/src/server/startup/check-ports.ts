@@ -1,8 +1,8 @@
 // Checks a broker's ports before it joins or creates a cluster, which a failed start must not change.
 import type { Clock } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
-import { tryBind } from '../../net/bind-port.ts'
-import { PORT_GIVEN, PORT_WANTED } from '../../rpc/port-release.ts'
+import { tryBind } from '../../net/address-checks.ts'
+import { PORT_GIVEN, PORT_WANTED } from '../../rpc/table.ts'
 import type { SocketError } from './start-failure.ts'
 
 /** Rejects with the system's error for the first port that the broker requires and cannot bind. */

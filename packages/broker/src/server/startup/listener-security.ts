@@ -1,7 +1,7 @@
 // Creates the TLS acceptors and SASL authenticators of the Kafka listeners.
 import { dynamicLayers } from '../../config/dynamic.ts'
+import { clientAuthWarnings } from '../../config/listener-settings.ts'
 import type { ListenerAddress, Protocol } from '../../config/listeners.ts'
-import { clientAuthWarnings } from '../../config/security-notes.ts'
 import type { Door } from '../../net/acceptor.ts'
 import { CertificateReloader, type CertificateReloaderOptions } from '../../net/certificate-reloader.ts'
 import type { Authenticate } from '../../net/listener-sasl.ts'

@@ -3,7 +3,7 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 import { identityIn } from '../../controller/quorum/meta-properties.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
-import { tryBind } from '../../net/bind-port.ts'
+import { tryBind } from '../../net/address-checks.ts'
 import { checkPorts } from './check-ports.ts'
 import { startFailure } from './start-failure.ts'
 

@@ -14,9 +14,9 @@ import {
   holdsMetadata,
   type MetadataHome,
   metadataHome,
-  refuseKafkaData
-} from '../../controller/quorum/metadata-home.ts'
-import { repairLostVote } from '../../controller/quorum/metadata-repair.ts'
+  refuseKafkaData,
+  repairLostVote
+} from '../../controller/quorum/metadata-location.ts'
 import { clusterCreatedMs, recordClusterCreation, refuseSecondCluster } from '../../controller/quorum/second-cluster.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import type { Log } from '../../observability/logs/log.ts'

@@ -6,7 +6,7 @@ import { resolveListener } from '../../config/listener-settings.ts'
 import { type Address, addressText, isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { unreachableBecause } from '../../net/reachability.ts'
+import { unreachableBecause } from '../../net/address-checks.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { listenText } from './identity.ts'
 

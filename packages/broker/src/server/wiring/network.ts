@@ -2,15 +2,14 @@
 import type { Connections } from '../../cluster/peers.ts'
 import { accessGaps, authorizerOf } from '../../config/authorizer.ts'
 import { parseAddress } from '../../config/listeners.ts'
-import { tellLeaders } from '../../handlers/current-leaders.ts'
 import type { AnyHandler } from '../../handlers/handler.ts'
 import { createRegistry } from '../../handlers/index.ts'
 import { logDirViews } from '../../handlers/log-dir-views.ts'
 import { HandlerRegistry } from '../../handlers/registry.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { givenDoor } from '../../net/acceptor.ts'
 import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
-import { givenDoor } from '../../net/handoff-acceptor.ts'
 import { Listener } from '../../net/listener.ts'
 import { MemoryBudget } from '../../net/memory-budget.ts'
 import type { Execute } from '../../net/pipeline/exchange.ts'
@@ -22,7 +21,7 @@ import { bindConnectionLines } from '../../observability/logs/clients.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
 import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
-import { nearestReplica } from '../../replica/replication/nearest-replica.ts'
+import { nearestReplica } from '../../replica/follower-reader.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import { accessBy } from '../../security/acl/session-access.ts'
 import { Quotas } from '../../security/quota/quotas.ts'
@@ -170,7 +169,6 @@ function createHandlers(context: HandlerOptions, running: Running): HandlerRegis
     controller,
     cluster,
     partitions,
-    tellLeaders: tellLeaders(image, nodeId),
     nearest: nearestReplica(image.brokers, nodeId),
     settled: () => peers.leadersSettled(),
     isUpToDate: () => peers.isUpToDate(),

@@ -1,6 +1,6 @@
 // Creates this broker's replicas, its disk monitors, log recovery, retention and compaction.
 import type { LogConfig, LogProbe } from '@streambus/storage-log'
-import { diskLimits } from '../../config/disk-limits.ts'
+import { diskLimits } from '../../config/settings/disk.ts'
 import { topicSettings } from '../../config/topic.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { quarantineLines, replicaMoveLines } from '../../observability/logs/replication.ts'
@@ -16,13 +16,12 @@ import { Housekeeping } from '../../replica/housekeeping.ts'
 import { LogCleaner } from '../../replica/log-dirs/cleaner/cleaner.ts'
 import { WorkerRunner } from '../../replica/log-dirs/cleaner/worker-runner.ts'
 import { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
-import { spareBytesIn } from '../../replica/log-dirs/free-space.ts'
 import { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
+import { spareBytesIn } from '../../replica/log-dirs/space-watch.ts'
 import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenance.ts'
 import { PartitionSet, type PartitionSetOptions } from '../../replica/replica-manager.ts'
 import { ReplicaMover } from '../../replica/replica-mover.ts'
-import { RetentionClock } from '../../replica/retention-clock.ts'
-import { readTrustedTime } from '../../replica/trusted-time-file.ts'
+import { RetentionClock, readTrustedTime } from '../../replica/retention-clock.ts'
 import type { ContextWith, StorageContext } from './context.ts'
 
 export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () => PartitionSet): DiskWatch {

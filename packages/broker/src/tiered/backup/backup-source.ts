@@ -1,7 +1,7 @@
 // Serves the active controller's RPCs for a cut, which is a consistent point of the continuous backup: pauses
 // transaction commits, reads and pins the end offsets of partitions, and uploads their records in packs (objects).
 import type { Clock } from '@streambus/base'
-import { slicedResult } from '@streambus/base/scheduling'
+import { atMost, slicedResult } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
 import type { HoldKind } from '../../coordinator/transaction/commit-hold.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
@@ -9,7 +9,6 @@ import type { PartitionSet } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Stores } from '../stores.ts'
-import { orNullAfter } from './deadline.ts'
 import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
 import { Pin } from './pin.ts'
 
@@ -100,7 +99,7 @@ export class BackupSource implements BackupRpcs {
   /** Resolves with the result of an upload round, or with null if the round is still running. */
   readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
     if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
-    return orNullAfter(this.#options.clock, POLL_MS, this.#packing.result)
+    return (await atMost(this.#options.clock, POLL_MS, this.#packing.result)) ?? null
   }
 
   async #pack(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {

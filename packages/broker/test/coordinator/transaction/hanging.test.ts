@@ -15,7 +15,7 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     { ...OPEN, firstOffset: 5 },
     { ...OPEN, producerId: 8, firstOffset: 6 }
   ]
-  let answer: () => readonly OpenTransactionPartitions[] = () => []
+  let response: () => readonly OpenTransactionPartitions[] = () => []
   const asked: (readonly number[])[] = []
   const search = new HangingSearch({
     clock,
@@ -23,7 +23,7 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     shardCount: () => 3,
     queryCoordinators: async ids => {
       asked.push(ids)
-      return answer()
+      return response()
     },
     bug: error => expect.fail(String(error))
   })
@@ -33,7 +33,7 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     await new Promise(setImmediate)
     return search.find().map(({ firstOffset }) => firstOffset)
   }
-  answer = () => [
+  response = () => [
     { shards: [0, 1], places: [producerPartitionKey('t', 1, 8)] },
     { shards: [2], places: [producerPartitionKey('t', 2, 7)] }
   ]
@@ -43,9 +43,9 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
   found = [{ ...OPEN, firstOffset: 9 }]
   expect(search.find()).toEqual([])
   expect(await look()).toEqual([9])
-  answer = () => [{ shards: [0, 1], places: [] }]
+  response = () => [{ shards: [0, 1], places: [] }]
   expect(await look()).toEqual([])
-  answer = () => {
+  response = () => {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'gone')
   }
   expect(await look()).toEqual([])

@@ -114,7 +114,11 @@ test('replica counts follow the metadata and the min.insync.replicas of each top
     find: (name: string) =>
       name.startsWith('offline') ? undefined : { settings: { minInsyncReplicas: minInsyncReplicas(name) } },
     offline: () => ['offline', 'offline elsewhere'].map(topic => ({ topic, index: 0 })),
-    damaged: () => [{ replica: { damage: new Error('CRC') } }, { replica: { damage: null } }, { replica: null }]
+    corruptPartitions: () => [
+      { replica: { corruption: new Error('CRC') } },
+      { replica: { corruption: null } },
+      { replica: null }
+    ]
   }
   const countsOf = (isController: boolean) =>
     countReplicas(topics as never, partitions as never, { nodeId: 1, isController })
@@ -174,7 +178,7 @@ test('a broker lags for a replica outside the ISR, unless the partition is offli
     { index: 0, leader: 1, replicas: [1, 2, 3], isr: [1], adding: [3] },
     { index: 1, leader: -1, replicas: [4, 5], isr: [4] }
   ]
-  const partitions = { find: () => undefined, offline: () => [], damaged: () => [] }
+  const partitions = { find: () => undefined, offline: () => [], corruptPartitions: () => [] }
   const topics = [{ name: 'orders', partitions: states }]
   const counts = countReplicas(topics as never, partitions as never, { nodeId: 1, isController: false })
   expect([...counts.laggingBrokers]).toEqual([2])

@@ -5,9 +5,9 @@ import { Errors } from '@streambus/protocol'
 import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import type { MemoryDisk } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
-import type { Log } from '../../../src/observability/log.ts'
-import type { RepeatedLines } from '../../../src/observability/repeated-lines.ts'
-import { replicationLines } from '../../../src/observability/replication-lines.ts'
+import type { Log } from '../../../src/observability/logs/log.ts'
+import type { RepeatedLines } from '../../../src/observability/logs/repeated-lines.ts'
+import { replicationLines } from '../../../src/observability/logs/replication.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
 import {
   type FollowerEvents,

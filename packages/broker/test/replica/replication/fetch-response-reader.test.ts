@@ -3,7 +3,7 @@ import net from 'node:net'
 import { BufferPool } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { readInto } from '../../../src/net/adopt.ts'
+import { readInto } from '../../../src/net/acceptor.ts'
 import { FetchResponseReader } from '../../../src/replica/replication/fetch-response-reader.ts'
 
 const BYTES_MAX = 150_000

@@ -1,9 +1,9 @@
 // How long compaction keeps tombstones and markers for a replica that does not fetch.
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { bindPurgeHolds } from '../../../src/observability/bind-cleaner.ts'
-import { RepeatedLines } from '../../../src/observability/repeated-lines.ts'
-import { replicationLines } from '../../../src/observability/replication-lines.ts'
+import { RepeatedLines } from '../../../src/observability/logs/repeated-lines.ts'
+import { replicationLines } from '../../../src/observability/logs/replication.ts'
+import { bindPurgeHolds } from '../../../src/observability/metrics/storage.ts'
 import { IsrTracker, type ReplicaRoles } from '../../../src/replica/isr-tracker.ts'
 import { Replication, type ReplicationOptions } from '../../../src/replica/replication/replication.ts'
 import { PURGED_OFFSET_VERSION } from '../../../src/rpc/table.ts'

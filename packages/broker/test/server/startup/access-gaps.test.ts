@@ -1,7 +1,7 @@
+import { RuleSet } from '@streambus/admin/acl'
 import { expect, test } from 'vitest'
 import { accessGaps } from '../../../src/config/authorizer.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import { RuleSet } from '../../../src/security/acl/rule-set.ts'
 import { ScramTable } from '../../../src/security/sasl/scram-table.ts'
 
 const acls = new RuleSet()

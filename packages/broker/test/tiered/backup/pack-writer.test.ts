@@ -14,7 +14,7 @@ function soleReplica(storedEpoch = 0) {
   const batch = batchOf('value')
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
   for (let count = 0; count < 30; count++) leadership.appendOwn(batch)
-  replica.pin = new Pin('attempt', replica, 0)
+  replica.pinForBackup(new Pin('attempt', replica, 0))
   const partitions = { leaderById: () => leadership }
   const options = { clock, partitions, store: { put: async () => {} }, attemptId: 'attempt', keys: ['pack'] }
   const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, purgeLimit: 0 }

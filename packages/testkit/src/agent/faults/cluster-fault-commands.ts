@@ -112,9 +112,9 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
         groupId,
         (shard, nowMs) => {
           const group = shard.find(groupId)
-          if (group === undefined || group.isEmpty) return { records: [], answer: 'no-members' }
-          if (group.type === 'share') return { records: [], answer: 'share' }
-          if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), answer: 'classic' }
+          if (group === undefined || group.isEmpty) return { records: [], response: 'no-members' }
+          if (group.type === 'share') return { records: [], response: 'share' }
+          if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), response: 'classic' }
           const epoch = group.epoch + 1
           const targets = Array.from(
             group.members.keys(),
@@ -126,20 +126,20 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
             // Without a timestamp, the assignment interval does not delay the next target.
             { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
           ] as const
-          return { records, answer: { epoch } }
+          return { records, response: { epoch } }
         }
       ),
     finishRebalance: (groupId, epoch, isForced) =>
       parts().coordinators.groups.runtime.decide<boolean>(groupId, shard => {
         const group = shard.find(groupId)
-        if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], answer: true }
+        if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], response: true }
         // A static member that has left, with a negative epoch, sends no heartbeats.
         const hasUnrevoked = [...group.members.values()].some(
           member => member.memberEpoch >= 0 && member.assigned.size > 0
         )
-        if (hasUnrevoked && !isForced) return { records: [], answer: false }
+        if (hasUnrevoked && !isForced) return { records: [], response: false }
         const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
-        return { records: [{ kind: 'consumer-group', groupId, value }], answer: true }
+        return { records: [{ kind: 'consumer-group', groupId, value }], response: true }
       }),
     async fence(transactionalId) {
       const { coordinator } = parts().coordinators.transactions

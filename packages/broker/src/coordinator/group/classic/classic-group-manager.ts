@@ -43,8 +43,8 @@ export interface MemberIdentity {
   readonly instanceId: string | null
 }
 
-type JoinReply = (answer: JoinResponse) => void
-type SyncReply = (answer: SyncResponse) => void
+type JoinReply = (response: JoinResponse) => void
+type SyncReply = (response: SyncResponse) => void
 
 /** From this JoinGroup version, a new member must first obtain an id, so a lost response leaks no member (KIP-394). */
 export const KNOWN_MEMBER_ID_VERSION = 4
@@ -125,7 +125,7 @@ export class ClassicGroupManager {
   /** Responds with one error code per member, in request order. */
   leave(group: ClassicGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     let hasLeft = false
-    const answer = leaving.map(identity => {
+    const response = leaving.map(identity => {
       const { memberId, errorName } = this.#resolve(group, identity)
       if (errorName !== 'NONE') return errorName
       hasLeft = true
@@ -133,8 +133,8 @@ export class ClassicGroupManager {
       this.#rebalance.remove(group, memberId)
       return errorName
     })
-    if (!hasLeft) return { records: [], answer }
-    return { ...this.#afterLeave(group, nowMs), answer }
+    if (!hasLeft) return { records: [], response }
+    return { ...this.#afterLeave(group, nowMs), response }
   }
 
   /**
@@ -266,15 +266,15 @@ export class ClassicGroupManager {
     // No rebalance is needed, but the new member id must be stored to survive a failover.
     const isLeader = group.isLeader(memberId)
     const canSkip = request.apiVersion >= SKIP_ASSIGNMENT_VERSION
-    const answer = canSkip
+    const response = canSkip
       ? { ...joinResponse(group, member), skipAssignment: isLeader, members: isLeader ? memberList(group) : [] }
       : { ...joinResponse(group, member), leader: leaderId ?? '', members: [] }
     return {
       records: [group.toRecord(each => each.assignment)],
-      answer: undefined,
+      response: undefined,
       isApplied: true,
       // A newer instance may have replaced this member in the meantime.
-      committed: () => void (member.joinReply === reply && member.completeJoin(answer)),
+      committed: () => void (member.joinReply === reply && member.completeJoin(response)),
       failed: error => void (member.joinReply === reply && member.completeJoin(joinFailure(error)))
     }
   }
@@ -284,7 +284,7 @@ export class ClassicGroupManager {
     const isSameGeneration = (): boolean => group.state === 'CompletingRebalance' && group.generation === generation
     return {
       records: [group.toRecord(({ memberId }) => assignments.get(memberId) ?? Buffer.alloc(0))],
-      answer: undefined,
+      response: undefined,
       isApplied: true,
       committed: () => {
         group.isStored = true

@@ -39,8 +39,8 @@ export class ClassicMember {
   /** True while the member's first JoinGroup request is pending. */
   isNew = false
   /** The callbacks of the member's pending JoinGroup and SyncGroup requests. */
-  joinReply: ((answer: JoinResponse) => void) | null = null
-  syncReply: ((answer: SyncResponse) => void) | null = null
+  joinReply: ((response: JoinResponse) => void) | null = null
+  syncReply: ((response: SyncResponse) => void) | null = null
 
   constructor(of: {
     readonly memberId: string
@@ -75,17 +75,17 @@ export class ClassicMember {
     )
   }
 
-  completeJoin(answer: JoinResponse): boolean {
+  completeJoin(response: JoinResponse): boolean {
     const reply = this.joinReply
     this.joinReply = null
-    reply?.(answer)
+    reply?.(response)
     return reply !== null
   }
 
-  completeSync(answer: SyncResponse): boolean {
+  completeSync(response: SyncResponse): boolean {
     const reply = this.syncReply
     this.syncReply = null
-    reply?.(answer)
+    reply?.(response)
     return reply !== null
   }
 }

@@ -180,7 +180,7 @@ export class Rebalance {
   #storeEmptyGroup(group: ClassicGroup): GroupResult {
     this.#rebalanceStarts.delete(group)
     group.isStored = true
-    return { records: [group.toRecord(() => EMPTY)], answer: undefined, isApplied: true }
+    return { records: [group.toRecord(() => EMPTY)], response: undefined, isApplied: true }
   }
 
   /** Removes members that joined but never sent SyncGroup, because their partitions would not be consumed. */

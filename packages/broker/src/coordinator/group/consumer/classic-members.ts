@@ -40,7 +40,12 @@ export class ClassicMembers {
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  join(group: ConsumerGroup, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): GroupResult {
+  join(
+    group: ConsumerGroup,
+    request: JoinRequest,
+    reply: (response: JoinResponse) => void,
+    nowMs: number
+  ): GroupResult {
     const { prng, timeouts, probe, topics, migration } = this.#options
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
     const isUnknown = request.memberId === ''
@@ -64,7 +69,7 @@ export class ClassicMembers {
       timeouts.touch(groupId, member)
       timeouts.expectSync(groupId, { ...member, rebalanceTimeoutMs })
     }
-    const answer = {
+    const response = {
       errorCode: Errors.NONE.code,
       generationId: classicRecords === null ? member.memberEpoch : epoch,
       protocolType: CONSUMER_PROTOCOL_TYPE,
@@ -75,18 +80,18 @@ export class ClassicMembers {
     }
     return {
       records: classicRecords ?? records,
-      answer: undefined,
+      response: undefined,
       committed: () => {
         if (before.memberEpoch === 0) probe.member(groupId, 'joined', member)
         timeouts.reportRebalance(groupId, reason, nowMs)
-        reply(answer)
+        reply(response)
       },
       failed: error => reply(joinFailure(error, request.memberId))
     }
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  sync(group: ConsumerGroup, request: SyncRequest, reply: (answer: SyncResponse) => void): GroupResult {
+  sync(group: ConsumerGroup, request: SyncRequest, reply: (response: SyncResponse) => void): GroupResult {
     const { timeouts, topics } = this.#options
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
@@ -103,7 +108,7 @@ export class ClassicMembers {
     const version = first === undefined ? 0 : readSubscription(first.metadata, member.memberId).version
     const assignment = encodeAssignment({ version, partitions: byTopicName(member.assigned, topics) })
     const committed = (): void => reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment })
-    return { records: [], answer: undefined, committed }
+    return { records: [], response: undefined, committed }
   }
 
   /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
@@ -121,7 +126,7 @@ export class ClassicMembers {
   /** Responds with one error code per member, in request order. */
   leave(group: ConsumerGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     const removed = new Set<ConsumerMember>()
-    const answer = leaving.map((identity): ErrorName => {
+    const response = leaving.map((identity): ErrorName => {
       try {
         removed.add(classicMember(group, identity, null).member)
         return 'NONE'
@@ -130,9 +135,9 @@ export class ClassicMembers {
         throw error
       }
     })
-    if (removed.size === 0) return { records: [], answer }
+    if (removed.size === 0) return { records: [], response }
     const removal = { event: 'left', reason: 'member_left', nowMs } as const
-    return { ...this.#options.timeouts.remove(group, [...removed], removal), answer }
+    return { ...this.#options.timeouts.remove(group, [...removed], removal), response }
   }
 }
 

@@ -63,19 +63,19 @@ export class ConsumerGroupManager {
     }
     const hasJoined = request.memberEpoch === JOIN_EPOCH && !group.members.has(memberId)
     const { heartbeatIntervalMs } = timing(group.groupId)
-    const answer = {
+    const response = {
       memberId,
       memberEpoch: member.memberEpoch,
       // A member that waits for a target assignment sends its next heartbeat when one can be computed.
       heartbeatIntervalMs: waitMs > 0 ? Math.min(waitMs, heartbeatIntervalMs) : heartbeatIntervalMs,
       assignment: isFullHeartbeat(request) || !isSame(before.assigned, member.assigned) ? member.assigned : null
     }
-    if (records.length === 0) return { records, answer }
+    if (records.length === 0) return { records, response }
     const committed = (): void => {
       if (hasJoined) probe.member(group.groupId, 'joined', member)
       timeouts.reportRebalance(group.groupId, reason, nowMs)
     }
-    return { records, answer, committed }
+    return { records, response, committed }
   }
 
   /** Throws CoordinatorError. */
@@ -83,13 +83,13 @@ export class ConsumerGroupManager {
     const { timeouts } = this.#options
     const { memberId, memberEpoch, instanceId } = request
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
-    const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
+    const response = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     if (memberEpoch === STATIC_LEAVE_EPOCH) {
       // The static member keeps its partitions until its session expires.
       const departed = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
-      return { records: [currentAssignmentRecord(group.groupId, departed)], answer }
+      return { records: [currentAssignmentRecord(group.groupId, departed)], response }
     }
-    return { ...timeouts.remove(group, [member], { event: 'left', reason: 'member_left', nowMs }), answer }
+    return { ...timeouts.remove(group, [member], { event: 'left', reason: 'member_left', nowMs }), response }
   }
 
   #resolveMember(group: ConsumerGroup, request: ConsumerHeartbeat) {

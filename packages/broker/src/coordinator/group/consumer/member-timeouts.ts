@@ -94,7 +94,7 @@ export class MemberTimeouts {
     for (const { memberId } of members) this.#cancelTimeouts(groupId, memberId)
     return {
       records,
-      answer: undefined,
+      response: undefined,
       committed: () => {
         for (const member of members) probe.member(groupId, event, member)
         this.reportRebalance(groupId, reason, nowMs)

@@ -138,7 +138,7 @@ export class RegexRefresh {
     const records = resolved.map(([text, regex]) => regexRecord(groupId, text, regex))
     records.push(epochRecord(groupId, group.epoch + 1, hash))
     changed(group, nowMs)
-    return { records, answer: undefined }
+    return { records, response: undefined }
   }
 
   /** Returns the regexes whose matching topics have changed. */

@@ -59,7 +59,7 @@ export class OffsetMetadataManager {
     const { metadataBytesMax } = settings()
     const { validator, retentionMs, nowMs } = of
     const records: GroupRecord[] = []
-    const answer = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
+    const response = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
       const errorName = validator?.(topicId, partition) ?? 'NONE'
       if (errorName !== 'NONE') return errorName
       if (metadata !== null && metadata.length > metadataBytesMax) return 'OFFSET_METADATA_TOO_LARGE'
@@ -76,21 +76,21 @@ export class OffsetMetadataManager {
       return 'NONE'
     })
     const committed = (): void => probe.offsetsCommitted(groupId, records.length)
-    return { records, answer, ...(records.length > 0 ? { committed } : {}) }
+    return { records, response, ...(records.length > 0 ? { committed } : {}) }
   }
 
   /** Responds with one error code per partition. Deleting a missing offset succeeds. */
   delete(group: Group, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
     const { store } = this.#options
     const records: GroupRecord[] = []
-    const answer = partitions.map(({ topic, partition }): ErrorName => {
+    const response = partitions.map(({ topic, partition }): ErrorName => {
       if (group.isSubscribedTo(topic)) return 'GROUP_SUBSCRIBED_TO_TOPIC'
       if (store.get(group.groupId, topic, partition) !== undefined) {
         records.push(tombstone(group.groupId, topic, partition))
       }
       return 'NONE'
     })
-    return { records, answer }
+    return { records, response }
   }
 
   /** One batch of tombstones for the group's offsets, including pending transactional ones. */

@@ -61,6 +61,6 @@ export class OrphanedOffsets {
     const { records } = tombstones
     for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
     this.#timers.set(SWEEP, this.#orphans.length > records.length ? 0 : RETRY_MS, () => this.#sweep())
-    return { records, answer: undefined }
+    return { records, response: undefined }
   }
 }

@@ -44,13 +44,14 @@ export class ShareStateManager {
       const message = `share group ${request.groupId} has no state for this partition`
       throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
     }
-    if (state.ownerId === ownerId) return { records: [], answer: this.#read(state, fromSlot), confirmsLeadership: true }
+    if (state.ownerId === ownerId)
+      return { records: [], response: this.#read(state, fromSlot), confirmsLeadership: true }
     if (fromSlot > 0) throw fenced()
     if (state.ownerId === null) {
       const { records } = firstBatch(this.#pageTombstones(state))
-      if (records.length > 0) return { records, answer: null }
+      if (records.length > 0) return { records, response: null }
     }
-    return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], answer: this.#read(state, 0) }
+    return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], response: this.#read(state, 0) }
   }
 
   write(write: ShareWrite): GroupResult {
@@ -58,8 +59,11 @@ export class ShareStateManager {
     // An owner has one write in flight, so after a gap its state differs from the stored one.
     if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
     // A repeated write also appends, because the commit proves to the leader that it is not fenced.
-    if (write.sequence <= state.sequence) return { records: [progressRecord(state)], answer: undefined }
-    return { records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)], answer: undefined }
+    if (write.sequence <= state.sequence) return { records: [progressRecord(state)], response: undefined }
+    return {
+      records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)],
+      response: undefined
+    }
   }
 
   /**
@@ -94,7 +98,7 @@ export class ShareStateManager {
     this.sweepSoon()
     return {
       records: states.map(progressTombstone),
-      answer: found,
+      response: found,
       ...(found.size === 0 && { confirmsLeadership: true })
     }
   }
@@ -112,7 +116,7 @@ export class ShareStateManager {
       const { records } = firstBatch(this.#obsolete())
       if (records.length === 0) return nothing()
       this.sweepSoon()
-      return { records, answer: undefined }
+      return { records, response: undefined }
     })
   }
 

@@ -59,8 +59,8 @@ export class Membership {
     const { memberId, memberEpoch } = request
     const { groupId } = group
     if (memberEpoch === LEAVE_EPOCH) {
-      const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
-      return { ...this.#remove(group, group.memberFor(memberId), 'left'), answer }
+      const response = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
+      return { ...this.#remove(group, group.memberFor(memberId), 'left'), response }
     }
     const settings = this.#options.shareSettings(groupId)
     const before = admit(group, request, settings.membersMax)
@@ -75,14 +75,14 @@ export class Membership {
     const epoch = isCurrent ? before.memberEpoch : group.epoch + 1
     const waitedMs = before === undefined || described !== null ? 0 : nowMs - before.subscribedMs
     const intervalMs = topics.length < subscribed.length ? missingTopicIntervalMs(waitedMs) : Infinity
-    const answer = {
+    const response = {
       memberId,
       memberEpoch: epoch,
       heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
       assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? assigned : null
     }
     this.#touch(groupId, memberId, settings)
-    if (isCurrent) return { records: [], answer }
+    if (isCurrent) return { records: [], response }
 
     const assignedPartitions = toList(assigned)
     const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE, assignedPartitions }
@@ -96,7 +96,7 @@ export class Membership {
     const committed = (): void => {
       if (before === undefined) this.#options.probe.member(groupId, 'joined', joined)
     }
-    return { records, answer, committed }
+    return { records, response, committed }
   }
 
   #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): GroupResult {
@@ -105,7 +105,7 @@ export class Membership {
     timers.cancel(sessionKey(groupId, member.memberId))
     return {
       records: [...memberTombstones(groupId, member.memberId), nextEpochRecord(group)],
-      answer: undefined,
+      response: undefined,
       committed: () => probe.member(groupId, event, member),
       failed: () => this.#touch(groupId, member.memberId)
     }

@@ -37,7 +37,7 @@ export class ShareCoordinator {
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {
     return this.#execute(groupId, shard => {
-      return { records: [], answer: shard.snapshot(shard.existing(groupId)), confirmsLeadership: true }
+      return { records: [], response: shard.snapshot(shard.existing(groupId)), confirmsLeadership: true }
     })
   }
 
@@ -47,7 +47,7 @@ export class ShareCoordinator {
       const group = shard.find(groupId)
       return {
         records: [],
-        answer: group === undefined ? [] : shard.snapshot(group).partitions,
+        response: group === undefined ? [] : shard.snapshot(group).partitions,
         confirmsLeadership: true
       }
     })

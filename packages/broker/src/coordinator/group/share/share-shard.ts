@@ -96,7 +96,7 @@ export class ShareShard {
     group.checkDeletion()
     if (starts.length === 0) return nothing()
     const records = this.states.reset(group, starts)
-    return { records: [nextEpochRecord(group), ...records], answer: undefined }
+    return { records: [nextEpochRecord(group), ...records], response: undefined }
   }
 
   /** Responds with the topics that had state. */

@@ -127,7 +127,7 @@ export class ClientModel {
   /** The partitions that the client consumes. */
   owned: TopicPartitions = NONE
   request: Request | null = null
-  answer: HeartbeatResponse | null | undefined
+  response: HeartbeatResponse | null | undefined
   /** The assignment that the client has received but not yet applied. */
   #goal: TopicPartitions | null = null
   #isReportInFlight = false
@@ -140,7 +140,7 @@ export class ClientModel {
   }
 
   send(): void {
-    if (this.request !== null || this.answer !== undefined) return
+    if (this.request !== null || this.response !== undefined) return
     const owned = this.#mustReport === null ? null : this.owned
     this.request = { epoch: this.epoch, owned, topics: this.topics, isFull: this.#mustReport === 'all' }
     this.#isReportInFlight ||= owned !== null
@@ -148,19 +148,19 @@ export class ClientModel {
   }
 
   receive(): void {
-    const { answer } = this
-    if (answer === undefined) return
-    this.answer = undefined
+    const { response } = this
+    if (response === undefined) return
+    this.response = undefined
     this.#isReportInFlight = false
-    if (answer === null) return this.restart()
-    this.epoch = answer.epoch
-    if (answer.assignment !== null) this.#goal = answer.assignment
+    if (response === null) return this.restart()
+    this.epoch = response.epoch
+    if (response.assignment !== null) this.#goal = response.assignment
   }
 
   /** The request or its response did not arrive. */
   fail(): void {
     this.request = null
-    this.answer = undefined
+    this.response = undefined
     this.#mustReport = 'all'
     // The coordinator may have processed the request, so the next response must repeat the assignment.
     this.#goal = null

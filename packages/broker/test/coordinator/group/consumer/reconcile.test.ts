@@ -123,7 +123,7 @@ class Churn {
 
   deliver(client: ClientModel, late: boolean): void {
     if (client.request === null) return
-    client.answer = this.group.heartbeat(client.id, client.request, late)
+    client.response = this.group.heartbeat(client.id, client.request, late)
     client.request = null
   }
 
@@ -184,7 +184,7 @@ describe('a group', () => {
   function quiet(churn: Churn): void {
     for (let round = 0; round < 8; round++) {
       for (const client of churn.clients.values()) {
-        if (client.answer !== undefined) client.receive()
+        if (client.response !== undefined) client.receive()
         client.settle()
         client.settle()
         client.send()

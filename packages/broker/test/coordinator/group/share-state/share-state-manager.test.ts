@@ -55,12 +55,12 @@ class Shard {
     this.log = [...head.filter(isLive), ...this.log.slice(count)]
   }
 
-  apply<T>({ records, answer }: CoordinatorResult<GroupRecord, T>): T {
+  apply<T>({ records, response }: CoordinatorResult<GroupRecord, T>): T {
     for (const record of records) {
       this.log.push(encodeGroupRecord(record))
       this.#replay(record)
     }
-    return answer
+    return response
   }
 
   /** False if no sweep was due. */
@@ -170,7 +170,7 @@ test('the state equals the model after every request, restart and compaction, an
         shard.restart()
       } else {
         const record = each.kind === 'reset' ? startRecord(each.id, each.offset) : progressTombstone(each.id)
-        shard.apply({ records: [record], answer: undefined })
+        shard.apply({ records: [record], response: undefined })
         shard.manager.sweepSoon()
         if (each.kind === 'delete') model.delete(each.id)
         else model.set(each.id, { ownerId: null, sequence: 0, progress: progressAt(each.offset), pages: new Map() })
@@ -192,7 +192,7 @@ test('the state equals the model after every request, restart and compaction, an
 /** Owner x has written 2,500 pages of 1,300 bytes, in descending order of their slots. */
 function largeShard(): Shard {
   const shard = new Shard()
-  shard.apply({ records: [startRecord(ID, 0)], answer: undefined })
+  shard.apply({ records: [startRecord(ID, 0)], response: undefined })
   shard.load(loadOf(ID, 'x'))
   const all = Array.from({ length: 2_500 }, (_, at): SharePage => ({ slot: 2_499 - at, bytes: new Uint8Array(1_300) }))
   shard.apply(shard.manager.write({ ...ID, ownerId: 'x', sequence: 1, progress: progressAt(0), pages: all }))
@@ -213,7 +213,7 @@ test('a large state is loaded in parts of about 256 KiB, by ascending slot', () 
 
 test('a restart during the sweep of a large reset does not revive the remaining pages', () => {
   const shard = largeShard()
-  shard.apply({ records: [startRecord(ID, 7)], answer: undefined })
+  shard.apply({ records: [startRecord(ID, 7)], response: undefined })
   shard.manager.sweepSoon()
   shard.sweepOnce()
   shard.restart()

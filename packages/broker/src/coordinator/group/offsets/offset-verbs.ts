@@ -1,2 +1,0 @@
-// SHIM
-export * from './offset-metadata-manager.ts'

@@ -1,2 +1,0 @@
-// SHIM
-export * from '../share-state/share-state-rpcs.ts'

@@ -1,2 +1,0 @@
-// SHIM
-export * from './audit/audit-events.ts'

@@ -1,2 +1,0 @@
-// SHIM
-export * from './metrics/storage.ts'

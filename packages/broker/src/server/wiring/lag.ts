@@ -1,2 +1,0 @@
-// SHIM
-export * from '../../cluster-view/lag/lag-monitor.ts'

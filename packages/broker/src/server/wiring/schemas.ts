@@ -1,2 +1,0 @@
-// SHIM
-export * from '../../http/schema-registry/schema-service.ts'
