@@ -1,7 +1,7 @@
 // What clients say when they cannot come in is what the docs explain.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type CertificateWish, makeCertificate } from '@streambus/base/certificates'
+import { type CertificateOptions, makeCertificate } from '@streambus/base/certificates'
 import { startBroker, type TempDir, tempDir } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -83,7 +83,7 @@ function quoted(why: string): readonly string[] {
   return [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text)
 }
 
-const CAUSES: readonly (readonly [string, Partial<CertificateWish>, Partial<Visit>])[] = [
+const CAUSES: readonly (readonly [string, Partial<CertificateOptions>, Partial<Visit>])[] = [
   ['wrong username or password', {}, { password: 'wrong' }],
   ['the client lacks the CA', {}, { ca: 'others.pem' }],
   ['the certificate has expired', { days: -0.5 }, {}],

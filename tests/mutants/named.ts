@@ -259,7 +259,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a corrupt leader keeps its partition although an intact replica is eligible',
     file: 'replica/replication/stuck-leaders.ts',
     within: '#reason',
-    text: 'replica.isDamaged',
+    text: 'replica.needsRepair',
     replacement: 'false'
   },
   {

@@ -61,7 +61,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     unrelated: [
       "#validateAndAppend: compressionType !== 'producer' && compressionType !== codec",
       'untilAllCommitted',
-      'appendOwn: admission !== undefined'
+      'appendInternal: admission !== undefined'
     ]
   },
   'replica/log-report.ts': {},
@@ -69,7 +69,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     reporting: ['findUnread', 'hasTransactions', 'countRecords'],
     efficiency: ['checkpoint', 'prepareLogStart'],
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
-    unrelated: ['updateSettings', 'isRetentionShorter', 'retain', '#retainStep']
+    unrelated: ['updateSettings', 'isRetentionShorter', 'applyRetention', '#retainStep']
   },
   'replica/replica-state.ts': {
     reporting: ['updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)']

@@ -1,4 +1,4 @@
-// Finds new exports of a workspace that are neither public nor imported from outside it.
+// Finds new exports of a workspace that are not public, not imported from outside it, and replace no deprecated name.
 import fs from 'node:fs'
 import path from 'node:path'
 import { listFiles } from '../../tools/source.ts'
@@ -24,6 +24,8 @@ export function unneededExports(root: string, newLines: readonly string[], { exp
     .map(file => ({ file, text: fs.readFileSync(path.join(root, file), 'utf8') }))
   return candidates.flatMap(({ entry, name }) => {
     const home = `packages/${entry.split('/')[1]}/`
+    const aliases = sources.find(({ file }) => file === `${home}src/deprecated.ts`)
+    if (aliases?.text.includes(` ${name} as `)) return []
     if (sources.some(({ file, text }) => !file.startsWith(home) && imports(text, entry, name))) return []
     return `${entry} exports ${name}, which is not public and not imported outside ${home}. Remove it from the index.`
   })

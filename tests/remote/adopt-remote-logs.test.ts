@@ -4,7 +4,7 @@ import { SegmentObjectBuilder, segmentKey } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { expect, onTestFinished, test } from 'vitest'
 import { batchAt, TOPIC_ID } from './built-cut.ts'
-import { adoptRemoteLogs, copiedMetadata } from './parts.ts'
+import { copiedMetadata, reconcileRemoteLogs } from './parts.ts'
 import { testStore } from './test-store.ts'
 import { place } from './tiered-topic.ts'
 
@@ -29,7 +29,7 @@ async function tieredPartition(activeOffset: number) {
   const adopt = async (ownUrl = url, earlier: { origin?: string } = {}) => {
     const log = { ...bounds, segments: [{ ...segment, ...earlier }], sizeBytes: segment.sizeBytes }
     const options = { directories: [directory], url: ownUrl, metadata: copiedMetadata, onBytes() {} }
-    return (await adoptRemoteLogs([{ ...PARTITION, log }], options)).logs[0]?.log.segments
+    return (await reconcileRemoteLogs([{ ...PARTITION, log }], options)).logs[0]?.log.segments
   }
   return { adopt, url, store, key }
 }

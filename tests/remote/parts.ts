@@ -1,6 +1,6 @@
 // What the tests of the restore use of the inside of the broker and the CLI.
 
-export { adoptRemoteLogs } from '../../packages/backup/src/bucket/adopt-remote-logs.ts'
+export { reconcileRemoteLogs } from '../../packages/backup/src/bucket/adopt-remote-logs.ts'
 export { readExtents } from '../../packages/backup/src/bucket/extent-reader.ts'
 export { savedCut } from '../../packages/backup/src/bucket/saved-cut.ts'
 export { openOfflineLog } from '../../packages/backup/src/offline-log.ts'

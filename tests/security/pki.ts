@@ -1,6 +1,6 @@
 // Generates the CAs, certificates and token keys of the security tests.
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
-import { type CertificateWish, type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
+import { type CertificateOptions, type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import forge from 'node-forge'
 
 export const ISSUER = 'https://idp.example'
@@ -8,7 +8,7 @@ export const ISSUER = 'https://idp.example'
 export function issue(
   commonName: string,
   authority: KeyAndCertificate | null,
-  more: Partial<CertificateWish> = {}
+  more: Partial<CertificateOptions> = {}
 ): KeyAndCertificate {
   const hosts = authority === null || more.isIntermediate ? [] : ['127.0.0.1', 'localhost']
   return makeCertificate({ commonName, authority, hosts, fromMs: Date.now(), days: 10, ...more })

@@ -104,7 +104,7 @@ export async function compose(options: ComposeOptions): Promise<Composition> {
         controller.image,
         [...controller.image.topics()].map(({ name }) => name)
       )
-      groups.runtime.adopt()
+      groups.runtime.onLeadershipChange()
     },
     async stop() {
       const failure = partitions.close(true)

@@ -6,10 +6,10 @@ import {
   buckets,
   type Cardinality,
   type Definition,
+  formatBound,
   owners,
   type Scope,
-  sections,
-  spellBound
+  sections
 } from '@streambus/metrics'
 
 /** Where `npm run docs:metrics` writes the page. */
@@ -77,7 +77,7 @@ function helpOf({ help, owner }: Definition): string {
 
 function bucketTable(): string {
   const rows = Object.entries(buckets).map(
-    ([set, bounds]) => `| ${BUCKETS[set as BucketSet]} | ${bounds.map(spellBound).join(' ')} |`
+    ([set, bounds]) => `| ${BUCKETS[set as BucketSet]} | ${bounds.map(formatBound).join(' ')} |`
   )
   return ['## Buckets', '', '| name | bounds |', '|---|---|', ...rows].join('\n')
 }

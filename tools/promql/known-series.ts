@@ -1,5 +1,5 @@
 // Lists the series that Prometheus stores for each metric in the catalogue, with their labels.
-import { type Definition, spellBound } from '@streambus/metrics'
+import { type Definition, formatBound } from '@streambus/metrics'
 
 /** Determines whether a series needs `rate`. */
 export type SeriesKind = 'counter' | 'gauge' | 'bucket'
@@ -73,7 +73,7 @@ function seriesOfOne(definition: Source, sets: Bounds): readonly (readonly [stri
       return [...parts, [name, { labels: [...labels, 'quantile'], kind: 'gauge' }]]
     case 'histogram': {
       const set = definition.buckets === null ? [] : (sets[definition.buckets] ?? [])
-      const bounds = [...set.map(spellBound), '+Inf']
+      const bounds = [...set.map(formatBound), '+Inf']
       return [...parts, [`${name}_bucket`, { labels: [...labels, 'le'], kind: 'bucket', bounds }]]
     }
     default:

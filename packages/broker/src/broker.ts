@@ -1,5 +1,5 @@
 // Starts and stops the broker's subsystems in the right order.
-import { atMost } from '@streambus/base/scheduling'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
 import { EffectiveSettings } from './config/dynamic.ts'
@@ -219,7 +219,7 @@ export class Broker {
     this.#publisher = publisher
     await publisher.openPartitions(() => throwIfAborted(cancelled))
     peers.replication?.start(running.partitions)
-    running.coordinators.adopt()
+    running.coordinators.onLeadershipChange()
     running.lag.start()
     publisher.start(metadataChangeLog(context.log.named('metadata'), context.clock, controller.image))
     diskWatch.reserveBallast()
@@ -252,8 +252,8 @@ export class Broker {
     await maintenance.stop()
     if (isClean) {
       // A command cannot be committed while the fsyncs of the other voters hang.
-      const commands = atMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
-      await Promise.all([commands, ...directories.map(({ journal }) => journal.settle())])
+      const commands = waitAtMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
+      await Promise.all([commands, ...directories.map(({ journal }) => journal.flushLogs())])
     }
     // The disk monitors run until here, because the steps above may wait for an fsync that never completes.
     diskWatch.stop()
@@ -265,7 +265,7 @@ export class Broker {
     await quorum.close(isClean)
     if (isClean && failure === null) {
       maintenance.housekeeping.saveCheckpoints()
-      for (const { ballast } of directories) ballast.takeOn()
+      for (const { ballast } of directories) ballast.allocate()
       for (const directory of directories) directory.markClean(markerOf(brokerEpoch))
     }
     return failure

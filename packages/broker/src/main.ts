@@ -5,7 +5,15 @@ import { createRequire } from 'node:module'
 import os from 'node:os'
 import path from 'node:path'
 import type { Disk } from '@streambus/base'
-import { keepsNames, type LineOutput, lineOutput, nodeClock, nodeDisk, nodePrng, placeOf } from '@streambus/base/node'
+import {
+  type LineOutput,
+  lineOutput,
+  nodeClock,
+  nodeDisk,
+  nodePrng,
+  placeOf,
+  supportsDirectoryFsync
+} from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { type Addresses, Broker, type BrokerOptions } from './broker.ts'
 import { ConfigErrors } from './config/errors.ts'
@@ -203,7 +211,7 @@ function withResolvedLogDirs(config: Config): Config {
 }
 
 function warnOfNoDirectoryFsync({ logDirs }: Addresses, log: Log): void {
-  for (const { path: directory } of logDirs.filter(({ path: each }) => !keepsNames(each))) {
+  for (const { path: directory } of logDirs.filter(({ path: each }) => !supportsDirectoryFsync(each))) {
     const message =
       'the file system of a log directory cannot fsync directories: a power loss may lose new files and their records'
     log.warn(message, { event: 'no_directory_sync', log_dir: path.resolve(directory) })

@@ -9,13 +9,13 @@ import { ClusterCommands } from '../src/controller/cluster-commands.ts'
 import { CommandQueue } from '../src/controller/command-queue.ts'
 import { Controller } from '../src/controller/controller.ts'
 import { MinInSyncPolicy } from '../src/controller/min-in-sync-policy.ts'
-import { metadataHome } from '../src/controller/quorum/metadata-location.ts'
+import { locateMetadata } from '../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum } from '../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../src/controller/quorum/metadata-store.ts'
 import { DirectoryState } from '../src/replica/log-dirs/directory-state.ts'
 import type { PartitionProbe } from '../src/replica/partition-probe.ts'
 import type { Replica } from '../src/replica/replica.ts'
-import { PartitionSet } from '../src/replica/replica-manager.ts'
+import { ReplicaManager } from '../src/replica/replica-manager.ts'
 import { plainChanges } from './controller/harness.ts'
 
 export const TOPIC_DEFAULTS: TopicSettings = {
@@ -77,7 +77,7 @@ export function openBareBroker(options: BareBrokerOptions) {
   const directory = LogDirectory.open(disk, '/data')
   const directoryState = new DirectoryState(directory.path, directory.ballast)
   const pool = new BufferPool(1 << 20)
-  const partitions = new PartitionSet({
+  const partitions = new ReplicaManager({
     disk,
     clock: untilKilled(clock, disk),
     nodeId: 1,
@@ -103,7 +103,7 @@ export function openBareBroker(options: BareBrokerOptions) {
     disk,
     clock,
     prng,
-    home: metadataHome(disk, [directory]),
+    home: locateMetadata(disk, [directory]),
     nodeId: 1,
     clusterId: 'cluster',
     directoryId: 'data',
@@ -124,7 +124,11 @@ export function openBareBroker(options: BareBrokerOptions) {
     configProblem: () => null,
     minInSync: new MinInSyncPolicy({ image: store.image, nodeId: 1, staticSetting: null, hasOlderBrokers: () => false })
   })
-  const cluster = new ClusterCommands({ queue, image: store.image, rules: () => ({ minInSync: 1, mayForget: false }) })
+  const cluster = new ClusterCommands({
+    queue,
+    image: store.image,
+    rules: () => ({ minInSync: 1, mayLoseUnflushed: false })
+  })
   const isClean = directory.cleanStart
   const me = { nodeId: 1, host: 'broker', port: 9092, rack: null, isClean, clusterId: 'cluster' }
   const registered = quorum.start({ follower: store, decider: queue }).then(() => cluster.register(me))

@@ -26,7 +26,7 @@ import { TopicSlots } from '../src/observability/metrics/topic-slots.ts'
 import { bindFetchSessions, bindPartitions } from '../src/observability/metrics/traffic.ts'
 import { LocalReader } from '../src/partition-access/local-access.ts'
 import { Router } from '../src/partition-access/router.ts'
-import { ParkedFetches } from '../src/replica/fetch-watchers.ts'
+import { DelayedFetches } from '../src/replica/fetch-watchers.ts'
 import type { Leadership } from '../src/replica/leadership.ts'
 import type { Replica } from '../src/replica/replica.ts'
 import { NO_OTHER_BROKERS } from '../src/rpc/other-brokers.ts'
@@ -136,13 +136,13 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     transactionHosts: hostProbe
   })
   const { groups, transactions } = coordinators
-  coordinators.adopt()
+  coordinators.onLeadershipChange()
   controller.onImage(changed => {
-    const applied = partitions.follow(controller.image, changed, turns)
-    if (applied === null) coordinators.adopt()
-    return applied?.then(() => coordinators.adopt()) ?? null
+    const applied = partitions.applyDelta(controller.image, changed, turns)
+    if (applied === null) coordinators.onLeadershipChange()
+    return applied?.then(() => coordinators.onLeadershipChange()) ?? null
   })
-  const parked = new ParkedFetches()
+  const parked = new DelayedFetches()
   const onStorageError = (_partition: unknown, error: Error): void => void storageErrors.push(error)
   const storageErrors: Error[] = []
   const settings = (): ConfigValues => ({
@@ -192,7 +192,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     directories: [],
     mover: { move: () => 'REPLICA_NOT_AVAILABLE', sync: async () => {} },
     logDirs: () => [],
-    quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null }),
+    quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null }),
     probe,
     schemas: { checkNow: () => true, checkLater: async () => {} },
     clock: turns,
@@ -261,7 +261,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       advertised: { host: 'me', port: 1234 }
     }
     sessions.push(session)
-    requestClock.arrive()
+    requestClock.refresh()
     pipeline.execute(frame, session, exchange)
     // The pipeline must not keep the frame: the network layer reads the next request into the same memory.
     frame.fill(0xee)

@@ -1,5 +1,5 @@
 import type { Clock, DiskWork } from '@streambus/base'
-import { inStep, runSliced, slicedResult } from '@streambus/base/scheduling'
+import { runInLockstep, runSliced, slicedResult } from '@streambus/base/scheduling'
 import { Errors, produceApi } from '@streambus/protocol'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
@@ -131,7 +131,7 @@ test('generators advance in lockstep, wait concurrently, and receive their error
       seen.push(String(error))
     }
   }
-  const done = inStep(new ManualClock(), [work('a'), work('b')])
+  const done = runInLockstep(new ManualClock(), [work('a'), work('b')])
   for (const underWay of [2, 1]) {
     await new Promise(setImmediate)
     expect(ends.length).toBe(underWay)
@@ -142,5 +142,5 @@ test('generators advance in lockstep, wait concurrently, and receive their error
   function* failing(): DiskWork {
     yield () => Promise.reject(new Error('planted'))
   }
-  await expect(inStep(new ManualClock(), [failing()])).rejects.toThrow('planted')
+  await expect(runInLockstep(new ManualClock(), [failing()])).rejects.toThrow('planted')
 })

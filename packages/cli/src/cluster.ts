@@ -28,7 +28,7 @@ export async function withCluster<T>(
   const onRetry = (error: unknown): void => {
     // Throwing from this hook ends the retries.
     if (isStopped()) throw error
-    sayTryingAgain(call, error)
+    logRetry(call, error)
   }
   return withClient({ ...clientOptions(call), onRetry }, run)
 }
@@ -64,7 +64,7 @@ function clientOptions({ io, options }: Call<unknown>): ClientOptions {
 }
 
 /** With --verbose, prints the cause of a retry. */
-export function sayTryingAgain({ io, options }: Call, error: unknown): void {
+export function logRetry({ io, options }: Call, error: unknown): void {
   if (options.verbose) io.stderr.line(`retrying: ${(error as Error).message}`)
 }
 
@@ -119,7 +119,7 @@ export async function withController<T>(call: Call, run: (cluster: ClusterClient
 export function retryReporter(call: Call, rejectionText: string): (error: unknown, failures: number) => void {
   let isReported = false
   return (error, failures) => {
-    sayTryingAgain(call, error)
+    logRetry(call, error)
     if (isReported || failures === 0) return
     isReported = true
     const what = error instanceof BrokerError ? rejectionText : 'the broker is unreachable'

@@ -23,7 +23,7 @@ export class InterruptedError extends Error {
 }
 
 /** A command stopped because stored data is corrupt. */
-export class DamagedError extends Error {
+export class CorruptDataError extends Error {
   override readonly name = 'DamagedError'
 }
 
@@ -57,7 +57,7 @@ function describeError(error: unknown): Report {
   if (error instanceof InterruptedError) {
     return { exitCode: ExitCode.interrupted, code: 'INTERRUPTED', message: error.message }
   }
-  if (error instanceof DamagedError) return { exitCode: ExitCode.damaged, code: 'DAMAGED', message: error.message }
+  if (error instanceof CorruptDataError) return { exitCode: ExitCode.damaged, code: 'DAMAGED', message: error.message }
   if (error instanceof OutputError) {
     return { exitCode: ExitCode.output, code: 'OUTPUT', message: error.message }
   }

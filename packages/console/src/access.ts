@@ -3,7 +3,7 @@ import type { Acl, QuotaEntity } from '@streambus/admin/changes'
 import type { BrokerFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import { ROWS_MAX } from './groups.ts'
-import { type ConsoleAnswer, errorResponse, json } from './http.ts'
+import { type ConsoleResponse, errorResponse, json } from './http.ts'
 import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
 export interface AccessUser {
@@ -78,7 +78,7 @@ export interface AccessSources extends TimeSliceHost {
 const ROUTE = '/console/api/access'
 const NOT_RUNNING = 'The broker is starting or shutting down.'
 
-export async function accessPage(sources: AccessSources, find: string): Promise<ConsoleAnswer> {
+export async function accessPage(sources: AccessSources, find: string): Promise<ConsoleResponse> {
   const access = sources.access()
   if (access === null) return errorResponse(ROUTE, 503, NOT_RUNNING)
   const { isOn, superUsers, allowsUnruled, operations } = access
@@ -105,7 +105,7 @@ export async function accessPage(sources: AccessSources, find: string): Promise<
   return json(ROUTE, page)
 }
 
-export function accessVerdict({ access }: AccessSources, query: URLSearchParams): ConsoleAnswer {
+export function accessVerdict({ access }: AccessSources, query: URLSearchParams): ConsoleResponse {
   const facts = access()
   if (facts === null) return errorResponse(ROUTE, 503, NOT_RUNNING)
   const [principal = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(

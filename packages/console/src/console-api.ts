@@ -14,7 +14,7 @@ import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
-import { type ConsoleAnswer, type ConsoleRequest, errorResponse, forTrusted, type Handler, json } from './http.ts'
+import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, type Handler, json } from './http.ts'
 import { namesOf } from './names.ts'
 import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
@@ -113,11 +113,11 @@ export class ConsoleApi {
   }
 
   /** The page that a browser gets at `/`. */
-  page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
+  page(acceptEncoding: string | undefined): Promise<ConsoleResponse> {
     return this.#file('index.html', acceptEncoding)
   }
 
-  async handle(request: ConsoleRequest): Promise<ConsoleAnswer> {
+  async handle(request: ConsoleRequest): Promise<ConsoleResponse> {
     const { path, acceptEncoding } = request
     // The page's URLs are relative to the root.
     if (path === `${FILES}index.html`)
@@ -139,7 +139,7 @@ export class ConsoleApi {
     }
   }
 
-  async #file(name: string, acceptEncoding = ''): Promise<ConsoleAnswer> {
+  async #file(name: string, acceptEncoding = ''): Promise<ConsoleResponse> {
     const asset = await this.#assets.find(name)
     if (asset === null) return errorResponse(FILES, 404, 'The console has no such file.')
     const { contentType, plain, gzipped } = asset

@@ -22,7 +22,7 @@ export interface ConsoleRequest {
   readonly signal: AbortSignal
 }
 
-export interface ConsoleAnswer {
+export interface ConsoleResponse {
   readonly status: number
   readonly contentType: string
   readonly text: string
@@ -35,16 +35,16 @@ export interface ConsoleAnswer {
   readonly route: string
 }
 
-export function json(route: string, body: unknown, status = 200): ConsoleAnswer {
+export function json(route: string, body: unknown, status = 200): ConsoleResponse {
   return { status, contentType: 'application/json; charset=utf-8', text: JSON.stringify(body), route }
 }
 
 /** An error response whose `message` is shown to the user. */
-export function errorResponse(route: string, status: number, message: string): ConsoleAnswer {
+export function errorResponse(route: string, status: number, message: string): ConsoleResponse {
   return json(route, { message }, status)
 }
 
-export type Handler = (request: ConsoleRequest) => ConsoleAnswer | Promise<ConsoleAnswer>
+export type Handler = (request: ConsoleRequest) => ConsoleResponse | Promise<ConsoleResponse>
 
 const ROUTE = '/console/api/'
 

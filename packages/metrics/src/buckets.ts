@@ -20,6 +20,6 @@ export type BucketSet = keyof typeof buckets
  * Formats an `le` label, always as a float ("1.0"). OpenMetrics parsers and Prometheus 3 normalize to that form, while
  * Prometheus 2 keeps the text as sent. Using one form avoids two identities for one series.
  */
-export function spellBound(bound: number): string {
+export function formatBound(bound: number): string {
   return Number.isInteger(bound) ? `${bound}.0` : String(bound)
 }

@@ -2,7 +2,7 @@
 // Each scrape allocates an object per series, so with many thousands of series, scrape the admin port instead.
 import type { Metric, Registry, RegistryContentType } from 'prom-client'
 import type { BrokerMetrics } from './broker-metrics.ts'
-import { spellBound } from './buckets.ts'
+import { formatBound } from './buckets.ts'
 import { catalogue } from './catalogue.ts'
 import { type Cell, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
@@ -90,7 +90,7 @@ function linesOf(name: string, labels: Sample['labels'], cell: Cell): readonly O
     { metricName: `${name}_count`, labels }
   ]
   if (cell instanceof Histogram) {
-    const bounds = [...cell.bounds.map(spellBound), '+Inf']
+    const bounds = [...cell.bounds.map(formatBound), '+Inf']
     return [...bounds.map(le => ({ metricName: `${name}_bucket`, labels: { ...labels, le } })), ...ends]
   }
   if (cell instanceof Summary)

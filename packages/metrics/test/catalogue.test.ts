@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { buckets, spellBound } from '../src/buckets.ts'
+import { buckets, formatBound } from '../src/buckets.ts'
 import { catalogue } from '../src/catalogue.ts'
 import type { Definition } from '../src/definition.ts'
 import { CORE_METRICS } from './support/core-metrics.ts'
@@ -30,7 +30,7 @@ describe('catalogue', () => {
       .filter(({ stability, type }) => stability === 'seed' && type === 'histogram')
       .map(d => d.buckets)
     expect(sets).toEqual(Array.from({ length: 5 }, () => 'seedSeconds'))
-    const spelled = buckets.seedSeconds.map(spellBound)
+    const spelled = buckets.seedSeconds.map(formatBound)
     expect(spelled).toEqual(['0.001', '0.005', '0.01', '0.025', '0.05', '0.1', '0.25', '0.5', '1.0', '2.5', '5.0'])
   })
 

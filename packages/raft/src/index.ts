@@ -5,12 +5,13 @@ export {
   type SnapshotInfo,
   type VoteState
 } from './core/entry.ts'
-export type { ReadAnswer } from './core/leader.ts'
+export type { ReadState } from './core/leader.ts'
 export type { MembershipChange } from './core/membership.ts'
 export type { Body, Message } from './core/messages.ts'
 export { RAFT_LIMITS, type RaftLimits } from './core/options.ts'
 export type { Ready } from './core/raft.ts'
-export { Raft, type RaftOptions, type Refusal } from './core/raft.ts'
+export { Raft, type RaftOptions, type Rejection } from './core/raft.ts'
+export type { Founding, ReadAnswer, Refusal, Standing } from './deprecated.ts'
 export * from './embedded.ts'
 export type { DriverOptions } from './node/driver.ts'
 export type {

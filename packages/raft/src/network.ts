@@ -1,11 +1,13 @@
 // Entry point for a host that drives its own node: exports the TCP transport.
-export type { Welcome } from './transport/handshake.ts'
-export { greet, whoIsAt } from './transport/handshake.ts'
+
+export { greet, type OnRefused, type Welcome, whoIsAt } from './deprecated.ts'
+export type { HandshakeResponse } from './transport/handshake.ts'
+export { connectToPeer, identifyPeer } from './transport/handshake.ts'
 export {
-  type OnRefused,
   plainSockets,
   type Socket,
   type Sockets,
+  type TlsErrorListener,
   type TlsFiles,
   tlsSockets
 } from './transport/sockets.ts'

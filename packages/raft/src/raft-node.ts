@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { Member, NodeId } from './core/entry.ts'
 import type { MembershipChange } from './core/membership.ts'
-import type { Refusal, Role } from './core/raft.ts'
+import type { Rejection, Role } from './core/raft.ts'
 import { changeMembers, type Driver } from './node/driver.ts'
 import type { Outcome } from './node/pending-requests.ts'
 import type { TcpTransport } from './transport/tcp-transport.ts'
@@ -157,11 +157,11 @@ export class RaftNode<Result> {
  */
 export class RaftError extends Error {
   override readonly name = 'RaftError'
-  readonly code: Refusal | 'unknown'
+  readonly code: Rejection | 'unknown'
   /** The leader's address, or null if no leader is known. */
   readonly leader: string | null
 
-  constructor(code: Refusal | 'unknown', leader: string | null) {
+  constructor(code: Rejection | 'unknown', leader: string | null) {
     super(`${ERROR_MESSAGES[code]}${leader === null ? '' : `; the leader is ${leader}`}`)
     this.code = code
     this.leader = leader

@@ -2,7 +2,7 @@
 // code may use the log meanwhile.
 import { type Disk, DiskError } from '@streambus/base'
 import { LOG_CONFIG_DEFAULTS } from './config.ts'
-import { isShortage } from './errors.ts'
+import { isResourceExhausted } from './errors.ts'
 import { parseLogFileName } from './file-names.ts'
 import { Log } from './log.ts'
 import { REPLAY_BYTES_MAX } from './log-layout.ts'
@@ -26,7 +26,7 @@ export function checkLog(options: LogOptions): CheckedLog {
     if (log.activeSegment.sizeBytes > REPLAY_BYTES_MAX) log.snapshotProducers()
   } catch (error) {
     // If the caches cannot be written, the next open scans the segment instead.
-    if (!(error instanceof DiskError && isShortage(error))) throw error
+    if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   } finally {
     log.closeUnclean()
   }

@@ -2,7 +2,7 @@
 import { DiskError } from '@streambus/base'
 
 /** Error names of the protocol that an append can fail with; `@streambus/protocol` has their codes. */
-export type AppendRefusal =
+export type AppendErrorName =
   | 'CORRUPT_MESSAGE'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   | 'INVALID_PRODUCER_EPOCH'
@@ -13,11 +13,11 @@ export type AppendRefusal =
   | 'KAFKA_STORAGE_ERROR'
 
 /** The batch was not appended and nothing changed. */
-export class AppendRefused extends Error {
+export class AppendError extends Error {
   override readonly name = 'AppendRefused'
-  readonly errorName: AppendRefusal
+  readonly errorName: AppendErrorName
 
-  constructor(errorName: AppendRefusal, message: string, cause?: unknown) {
+  constructor(errorName: AppendErrorName, message: string, cause?: unknown) {
     super(message, { cause })
     this.errorName = errorName
   }
@@ -96,7 +96,7 @@ export function isUnreadable(error: unknown): error is LogCorrupt | DiskError | 
  * Whether a write or open failed only for lack of disk space or file descriptors. A failed truncate, rename or fsync
  * always counts as a disk failure.
  */
-export function isShortage(error: DiskError): boolean {
+export function isResourceExhausted(error: DiskError): boolean {
   const isShort = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
   return isShort && (error.operation === 'write' || error.operation === 'open')
 }

@@ -10,6 +10,14 @@ export {
 export type { CompactionRound } from './compaction/plan-round.ts'
 export type { CleanedGroup } from './compaction/rewrite.ts'
 export { LOG_CONFIG_DEFAULTS, type LogConfig } from './config.ts'
+export {
+  type AppendRefusal,
+  AppendRefused,
+  isShortage,
+  type KeepSettings,
+  type KeptTail,
+  keptAtMost
+} from './deprecated.ts'
 export { BALLAST_BYTES, Ballast } from './directory/ballast.ts'
 export {
   LOG_START_CHECKPOINT,
@@ -23,10 +31,10 @@ export { CleanShutdownMarker } from './directory/clean-shutdown.ts'
 export { type CheckpointedLog, LogDirectory } from './directory/log-directory.ts'
 export type { EpochEnd } from './epoch-cache.ts'
 export {
-  type AppendRefusal,
-  AppendRefused,
+  AppendError,
+  type AppendErrorName,
   isDiskFull,
-  isShortage,
+  isResourceExhausted,
   isUnreadable,
   LogCorrupt,
   OffsetOutOfRange,
@@ -57,9 +65,9 @@ export {
   type Hole,
   type IgnoredFile,
   type IndexFault,
-  type KeptTail,
   type LogProbe,
-  SILENT_LOG_PROBE
+  SILENT_LOG_PROBE,
+  type TornTail
 } from './log-probe.ts'
 export {
   findUnread,
@@ -75,10 +83,10 @@ export type { LostRange } from './lost-ranges.ts'
 export type { ProducerEntry } from './producer/producer-state.ts'
 export { findLastBatch, type LastBatch } from './recovery/find-last-batch.ts'
 export {
-  type KeepSettings,
-  keptAtMost,
+  maxRetained,
   type RetainedSegment,
   type RetentionLimits,
+  type RetentionSettings,
   segmentLimits,
   shorterLimit
 } from './retention.ts'

@@ -15,7 +15,7 @@ import {
   recomputeCrc,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
-import { AppendRefused } from './errors.ts'
+import { AppendError } from './errors.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
 /** The most offsets that one filler batch can span, because the last offset delta is an int32. */
@@ -82,8 +82,8 @@ function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: num
   return end
 }
 
-function appendError(what: string): AppendRefused {
-  return new AppendRefused('CORRUPT_MESSAGE', `from the leader: ${what}`)
+function appendError(what: string): AppendError {
+  return new AppendError('CORRUPT_MESSAGE', `from the leader: ${what}`)
 }
 
 /**

@@ -8,7 +8,7 @@ export interface IgnoredFile {
   readonly consequence: string
 }
 
-export interface KeptTail {
+export interface TornTail {
   readonly path: string
   readonly bytes: number
   /** The offset of the first truncated record. */
@@ -51,7 +51,7 @@ export interface LogProbe {
   /** Recovery after an unclean shutdown: how much was checked and how much of it was a torn tail. */
   recovered(scannedBytes: number, cutBytes: number): void
   /** Recovery has saved the invalid bytes after the last valid batch to `tail.path`, and is about to truncate them. */
-  tailSetAside(tail: KeptTail): void
+  tailSetAside(tail: TornTail): void
   fileIgnored(file: IgnoredFile): void
   /** Records are missing that no compaction is known to have removed; what is left is served. */
   holeFound(hole: Hole): void

@@ -8,7 +8,7 @@ import {
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
 import type { LogConfig } from './config.ts'
-import { AppendRefused, isDiskFull, isShortage } from './errors.ts'
+import { AppendError, isDiskFull, isResourceExhausted } from './errors.ts'
 import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
@@ -259,7 +259,7 @@ export class LogTail {
     try {
       return change()
     } catch (error) {
-      if (error instanceof DiskError && !isShortage(error)) this.fail(error)
+      if (error instanceof DiskError && !isResourceExhausted(error)) this.fail(error)
       throw error
     }
   }
@@ -289,7 +289,7 @@ export class LogTail {
   #writeFailed(error: unknown): Error {
     if (!(error instanceof DiskError)) return error as Error
     const { active } = this.#layout
-    if (!isShortage(error)) this.fail(error)
+    if (!isResourceExhausted(error)) this.fail(error)
     // If the file could not be opened, there is no partial write to truncate, and no handle to do it with.
     else if (error.operation !== 'open') this.guarded(() => active.discardFailedWrite())
     return this.#storageError(error)
@@ -304,10 +304,10 @@ export class LogTail {
     }
   }
 
-  #storageError(error: DiskError): AppendRefused {
-    if (isShortage(error)) this.#probe.diskFull(error.path)
-    const hint = isShortage(error) ? '; free space (or descriptors) and retry' : ''
-    return new AppendRefused('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
+  #storageError(error: DiskError): AppendError {
+    if (isResourceExhausted(error)) this.#probe.diskFull(error.path)
+    const hint = isResourceExhausted(error) ? '; free space (or descriptors) and retry' : ''
+    return new AppendError('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
   }
 
   #applyMarker(marker: TransactionMarker, nowMs: number): void {
@@ -332,8 +332,8 @@ export class LogTail {
     this.#onFatal(error)
   }
 
-  #notWritable(): AppendRefused {
-    return new AppendRefused('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
+  #notWritable(): AppendError {
+    return new AppendError('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
   }
 }
 
@@ -342,12 +342,12 @@ function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConf
   const { maxMessageBytes, segmentBytes } = config
   if (sizeBytes > maxMessageBytes && (origin === 'client' || origin === 'coordinator')) {
     const message = `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxMessageBytes})`
-    throw new AppendRefused('MESSAGE_TOO_LARGE', message)
+    throw new AppendError('MESSAGE_TOO_LARGE', message)
   }
   // Raft limits its entries itself, and cannot take back one that it has proposed.
   if (sizeBytes > segmentBytes && origin !== 'raft') {
     const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
-    throw new AppendRefused('RECORD_LIST_TOO_LARGE', message)
+    throw new AppendError('RECORD_LIST_TOO_LARGE', message)
   }
 }
 

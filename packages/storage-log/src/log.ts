@@ -6,7 +6,7 @@ import { PurgedOffset } from './compaction/purged-offset.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import type { LogConfig } from './config.ts'
 import type { EpochEnd } from './epoch-cache.ts'
-import { isShortage, LogCorrupt, OffsetOutOfRange } from './errors.ts'
+import { isResourceExhausted, LogCorrupt, OffsetOutOfRange } from './errors.ts'
 import type { Flusher } from './flush/flusher.ts'
 import { LogLayout } from './log-layout.ts'
 import type {
@@ -408,7 +408,7 @@ export class Log {
     try {
       this.#tail.guarded(() => this.#layout.copyLogStart())
     } catch (error) {
-      if (!(error instanceof DiskError && isShortage(error))) throw error
+      if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
     }
   }
 
@@ -423,7 +423,7 @@ export class Log {
       yield* this.#layout.storeLogStart(offset)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      if (this.#tail.isOpen && !isShortage(error)) this.#tail.fail(error)
+      if (this.#tail.isOpen && !isResourceExhausted(error)) this.#tail.fail(error)
     }
   }
 

@@ -27,7 +27,7 @@ export function shorterLimit(a: number, b: number): number {
 }
 
 /** A topic's effective retention and segment settings, including inherited ones. */
-export interface KeepSettings {
+export interface RetentionSettings {
   /** Whether `cleanup.policy` has `delete`. */
   readonly deletes: boolean
   /** `retention.ms`; −1 means no limit. */
@@ -49,7 +49,7 @@ export interface KeepSettings {
  * of `retention.bytes`, unless the topic sets `segment.ms` or `segment.bytes` itself.
  */
 export function segmentLimits(
-  settings: KeepSettings
+  settings: RetentionSettings
 ): Pick<LogConfig, 'segmentMs' | 'segmentBytes' | 'localSegmentMs'> {
   const { local, deletes, segmentMs, segmentBytes, maxMessageBytes } = settings
   const msFor = (retentionMs: number): number =>
@@ -79,7 +79,10 @@ export function isWorthUploading(active: RetainedSegment, nowMs: number, skips: 
  * The maximum record age and size of a partition right after a retention check; null means no limit. A partition can
  * exceed them until the next check, `log.retention.check.interval.ms` later.
  */
-export function keptAtMost(settings: KeepSettings): { readonly ms: number | null; readonly bytes: number | null } {
+export function maxRetained(settings: RetentionSettings): {
+  readonly ms: number | null
+  readonly bytes: number | null
+} {
   const { deletes, retentionMs, retentionBytes } = settings
   const { segmentMs, segmentBytes, localSegmentMs = segmentMs } = segmentLimits(settings)
   const spanMs = Math.min(segmentMs, Math.max(localSegmentMs, SMALL_SEGMENT_MS))

@@ -1,6 +1,6 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
-import { AppendRefused, SegmentOffline, SILENT_LOG_PROBE } from '../src/index.ts'
+import { AppendError, SegmentOffline, SILENT_LOG_PROBE } from '../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, SMALL, settle, TestClock } from './helpers.ts'
 
 function refusal(run: () => unknown): string {
@@ -8,7 +8,7 @@ function refusal(run: () => unknown): string {
     run()
     return 'accepted'
   } catch (error) {
-    if (error instanceof AppendRefused) return error.errorName
+    if (error instanceof AppendError) return error.errorName
     throw error
   }
 }

@@ -1,7 +1,7 @@
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { AppendRefused, type Log } from '../src/index.ts'
+import { AppendError, type Log } from '../src/index.ts'
 import { StoredBatch } from '../src/segment/stored-batch.ts'
 import { makeBatch, makeMarker } from './batches.ts'
 import { append, newDisk, openLog, readAll, settle } from './helpers.ts'
@@ -127,7 +127,7 @@ test('a follower rejects batches that no valid leader log can contain', () => {
       log.appendAsFollower(Buffer.concat(batches), 3, () => {})
       return 'taken'
     } catch (error) {
-      if (!(error instanceof AppendRefused)) throw error
+      if (!(error instanceof AppendError)) throw error
       return error.errorName
     }
   }

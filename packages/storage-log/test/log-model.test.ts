@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../testkit/src/memory-disk.ts'
-import { AppendRefused, type Log } from '../src/index.ts'
+import { AppendError, type Log } from '../src/index.ts'
 import { makeBatch } from './batches.ts'
 import { append, newDisk, openLog, readAll, repeat, settle } from './helpers.ts'
 
@@ -102,7 +102,7 @@ class AppendIdempotent extends Command {
     if (repeated !== undefined) {
       expect(append(real.log, spec)).toMatchObject({ kind: 'duplicate', baseOffset: repeated.baseOffset })
     } else if (last !== undefined && baseSequence !== last.lastSequence + 1) {
-      expect(() => append(real.log, spec)).toThrow(AppendRefused)
+      expect(() => append(real.log, spec)).toThrow(AppendError)
     } else {
       const { bytes, summary } = makeBatch(spec)
       const { baseOffset, lastOffset, kind } = real.log.append(bytes, 0, bytes.length, summary, {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { countExpired, type KeepSettings, keptAtMost } from '../src/retention.ts'
+import { countExpired, maxRetained, type RetentionSettings } from '../src/retention.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, SMALL, settle, TestClock } from './helpers.ts'
 
 const NOW_MS = 10_000
@@ -55,7 +55,7 @@ test('the rule, by size, by time and by log start, for any segments', () => {
   )
 })
 
-test.each<[Partial<KeepSettings>, number | null, number | null]>([
+test.each<[Partial<RetentionSettings>, number | null, number | null]>([
   [{}, null, null],
   [{ retentionMs: 72 * HOUR_MS }, 90 * HOUR_MS, null],
   [{ retentionMs: 72 * HOUR_MS, hasOwnSegmentMs: true }, 240 * HOUR_MS, null],
@@ -68,7 +68,7 @@ test.each<[Partial<KeepSettings>, number | null, number | null]>([
   [{ retentionMs: 5, retentionBytes: 5, deletes: false }, null, null]
 ])('the maximum retained age and size with %j', (settings, ms, bytes) => {
   const defaults = { deletes: true, retentionMs: -1, retentionBytes: -1, maxMessageBytes: 1000 }
-  expect(keptAtMost({ ...defaults, segmentMs: 168 * HOUR_MS, segmentBytes: 1024 * MIB, ...settings })).toEqual({
+  expect(maxRetained({ ...defaults, segmentMs: 168 * HOUR_MS, segmentBytes: 1024 * MIB, ...settings })).toEqual({
     ms,
     bytes
   })

@@ -51,7 +51,7 @@ export interface ConnectionOptions {
   /** Opens the socket, which must have no other listeners. Default: TCP to `address`. */
   readonly dial?: () => Promise<net.Socket>
   /** The source of responses, if the socket from `dial` does not emit them as data. */
-  readonly answers?: AnswerSource
+  readonly answers?: ResponseSource
 }
 
 export interface SendOptions {
@@ -61,7 +61,7 @@ export interface SendOptions {
 }
 
 /** Splits a socket's bytes into response frames, without the length prefix. */
-export interface AnswerSource {
+export interface ResponseSource {
   /** A frame is a view that is valid only until the caller awaiting the response yields. */
   listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }

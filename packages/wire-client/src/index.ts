@@ -7,13 +7,14 @@ export {
   type TopicMetadata
 } from './cluster-client.ts'
 export {
-  type AnswerSource,
   Connection,
   type ConnectionOptions,
+  type ResponseSource,
   type SendOptions,
   tlsOptionsOf
 } from './connection.ts'
 export { ConnectionPool, type OpenConnection } from './connection-pool.ts'
+export type { AnswerSource } from './deprecated.ts'
 export { BrokerError, isRetriable, tlsError, WireError, type WireFailure } from './errors.ts'
 export { highestCommonVersion, type PeerVersions } from './negotiation.ts'
 export { DEFAULT_RETRY, pauseMs, type RetryPolicy, retry, sleep } from './retry.ts'

@@ -172,7 +172,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '24b',
     name: 'a failed sync at a roll is tried again',
     file: TAIL,
-    edits: [['if (error instanceof DiskError && !isShortage(error)) this.fail(error)', '']],
+    edits: [['if (error instanceof DiskError && !isResourceExhausted(error)) this.fail(error)', '']],
     test: SYNCS
   },
   {

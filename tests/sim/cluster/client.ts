@@ -1,6 +1,6 @@
 // The connections of a simulated client, which uses the product's own client.
 import type { Clock } from '@streambus/base'
-import { greet, type Socket, type Sockets } from '@streambus/raft/network'
+import { connectToPeer, type Socket, type Sockets } from '@streambus/raft/network'
 import { type Address, ClusterClient, Connection } from '@streambus/wire-client'
 import { addressOf, nameOf } from './machine.ts'
 
@@ -25,7 +25,7 @@ export function dialerOf(id: number, sockets: Sockets): (address: Address) => Pr
     to: null,
     isForProgram: true
   } as const
-  return async ({ host, port }) => (await greet(`${host}:${port}`, hello, sockets)).socket
+  return async ({ host, port }) => (await connectToPeer(`${host}:${port}`, hello, sockets)).socket
 }
 
 export function openClient({ id, clock, sockets, brokers }: ClientOptions): ClusterClient {

@@ -44,7 +44,7 @@ async function unreplicatedWriter(cluster: SimCluster) {
 
 /** Reports corruption as the scrubber does, but at a known time. */
 function reportCorruption(cluster: SimCluster, id: number, endOffset: number): void {
-  replicaOn(cluster, id)?.damaged(new Error('CRC mismatch'), endOffset)
+  replicaOn(cluster, id)?.markCorrupt(new Error('CRC mismatch'), endOffset)
 }
 
 test.each([1, 2, 3])('a follower whose log starts at the high watermark is reset outside the ISR (seed %i)', seed =>
@@ -100,7 +100,7 @@ test('a withdrawn follower rejoins the ISR after retention has deleted its corru
     reportCorruption(cluster, 4, 1)
     await cluster.until(() => (replicaOn(cluster, 4)?.repairState === 'withdrawing' ? null : 'no withdrawal'))
     await cluster.admin.setConfig(orders.topic, 'retention.bytes', '1')
-    await cluster.until(() => (replicaOn(cluster, 4)?.isDamaged ? 'the corrupt records were not deleted' : null))
+    await cluster.until(() => (replicaOn(cluster, 4)?.needsRepair ? 'the corrupt records were not deleted' : null))
     await cluster.sleep(1_000)
     expect(replicaOn(cluster, 4)?.repairState).toBe('withdrawing')
     cluster.reconnect()

@@ -64,7 +64,7 @@ function replicaProblem(
   for (const id of replicas) {
     const replica = brokers.get(id)?.partitions.find(name, index)
     if (replica === undefined) return `is offline on ${nameOf(id)}`
-    if (replica.isDamaged) return `is corrupt on ${nameOf(id)}`
+    if (replica.needsRepair) return `is corrupt on ${nameOf(id)}`
     const { lastStableOffset, highWatermark, log } = replica
     if (isBusy || ((mayHang ? highWatermark : lastStableOffset) === endOffset && log.logEndOffset === endOffset))
       continue

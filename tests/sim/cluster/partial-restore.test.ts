@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
 import { createPartition, shortenLog, startServing, valuesOf } from './partition-script.ts'
-import { planOf, restoreBrokers, restorePlanner, savedCut } from './parts.ts'
+import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from './parts.ts'
 import { nextCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -32,7 +32,7 @@ function afterRestore(
     await cluster.stop('power', ...brokerIds)
     const clock = cluster.newProcess()
     const saved = await savedCut({ store: store.open(STORE_URL), openStore: async url => store.open(url), clock })
-    const plan = planOf(saved, { planner: restorePlanner, brokerIds, restoreId: 'test' })
+    const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds, restoreId: 'test' })
     for (const [id, machine] of cluster.machines) {
       machine.wipe()
       if (!restored.includes(id)) continue

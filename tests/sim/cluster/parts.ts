@@ -5,7 +5,7 @@ import '../../../packages/broker/src/server/wiring/remote.ts'
 import '@streambus/schema-registry'
 
 export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
-export { planOf, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
+export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'

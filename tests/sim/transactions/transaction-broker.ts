@@ -4,6 +4,7 @@ import {
   BROKER_DEFAULTS,
   type Coordinators,
   completed,
+  DelayedFetches,
   type Exchange,
   fetchHandler,
   groupHandlers,
@@ -12,10 +13,9 @@ import {
   letRun,
   openBareBroker,
   openCoordinators,
-  ParkedFetches,
-  type PartitionSet,
   Pipeline,
   produceHandler,
+  type ReplicaManager,
   RequestClock,
   SILENT_GROUP_PROBE,
   SILENT_PARTITION_PROBE,
@@ -53,7 +53,7 @@ const ME = {
 interface Life {
   readonly clock: ProcessClock
   readonly pipeline: Pipeline
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly coordinators: Coordinators
   readonly unanswered: Set<() => void>
 }
@@ -85,7 +85,7 @@ export class TransactionBroker {
   }
 
   /** Null while nobody is there. */
-  get partitions(): PartitionSet | null {
+  get partitions(): ReplicaManager | null {
     return this.#life?.partitions ?? null
   }
 
@@ -129,7 +129,7 @@ export class TransactionBroker {
     const common = { partitions, clock, probe: SILENT_PARTITION_PROBE }
     const registry = new HandlerRegistry([
       produceHandler({ ...common, schemas: ANY_SCHEMA, transactions: transactions.coordinator }),
-      fetchHandler({ ...common, parked: new ParkedFetches(), bytesMax: () => 1 << 26, onStorageError }),
+      fetchHandler({ ...common, parked: new DelayedFetches(), bytesMax: () => 1 << 26, onStorageError }),
       ...groupHandlers({ groups: groups.coordinator, controller, clock }),
       ...transactionHandlers({ transactions, groups: groups.coordinator, partitions, image: controller.image, clock })
     ])
@@ -155,7 +155,7 @@ export class TransactionBroker {
       [...controller.image.topics()].map(({ name }) => name)
     )
     this.disk.forgetScheduledSyncs()
-    coordinators.adopt()
+    coordinators.onLeadershipChange()
     this.#life = { clock, pipeline, partitions, coordinators, unanswered: new Set() }
     trace.add(`broker ${boot} is up`)
   }

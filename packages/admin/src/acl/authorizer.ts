@@ -13,7 +13,7 @@ const IMPLIED_BY: { readonly [Requested in Operation]?: ReadonlySet<string> } = 
 }
 
 /** The client that sends a request. */
-export interface Subject {
+export interface RequestOrigin {
   readonly principal: string
   /** The client's IP address. */
   readonly host: string
@@ -54,7 +54,7 @@ export class Authorizer {
     return this.#options.rules.version
   }
 
-  decide(subject: Subject, operation: Operation, resource: { type: ResourceType; name: string }): Decision {
+  decide(subject: RequestOrigin, operation: Operation, resource: { type: ResourceType; name: string }): Decision {
     const { rules, superUsers } = this.#options
     if (superUsers.has(subject.principal)) return this.#superUser
     const host = canonicalHost(subject.host) ?? subject.host
@@ -71,7 +71,7 @@ export class Authorizer {
   }
 
   /** Whether the operation is allowed on at least one resource of this type, like Kafka's authorizeByResourceType. */
-  allowsSomewhere(subject: Subject, operation: Operation, type: ResourceType): boolean {
+  allowsSomewhere(subject: RequestOrigin, operation: Operation, type: ResourceType): boolean {
     const { rules, superUsers, allowsUnruled } = this.#options
     if (superUsers.has(subject.principal)) return true
     const host = canonicalHost(subject.host) ?? subject.host

@@ -1,4 +1,4 @@
-export { Authorizer, type Decision, type Subject } from './authorizer.ts'
+export { Authorizer, type Decision, type RequestOrigin } from './authorizer.ts'
 export {
   ANY_ACL_FILTER,
   aclsOf,

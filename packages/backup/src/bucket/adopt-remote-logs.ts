@@ -35,7 +35,7 @@ export function requireStoreOf(url: string, clusterId: string): Promise<string> 
 }
 
 /** Drops the remote segments that are newer than the backup or lost. Only reads the stores. Rejects with StoreError. */
-export async function adoptRemoteLogs(
+export async function reconcileRemoteLogs(
   all: readonly PartitionRemoteLog[],
   options: ReconcileOptions
 ): Promise<ReconciledRemoteLogs> {

@@ -47,8 +47,8 @@ export async function keptRemoteLogs(
   if (options.url === NO_STORE) return null
   const { logs = [], hadStore = false } = (await readRemote(options.directories, options.metadata)) ?? {}
   if (logs.length === 0) return { logs, shortened: [], hadStore }
-  const { adoptRemoteLogs } = await import('../bucket/adopt-remote-logs.ts')
-  return { ...(await adoptRemoteLogs(logs, options)), hadStore }
+  const { reconcileRemoteLogs } = await import('../bucket/adopt-remote-logs.ts')
+  return { ...(await reconcileRemoteLogs(logs, options)), hadStore }
 }
 
 /** Null if the metadata is unreadable, which the checks of the backup and of the restore report. */

@@ -29,7 +29,7 @@ export interface RestoreBrokersOptions {
 }
 
 /** The same arguments give the same plan on every machine. Throws CorruptBackupError. */
-export function planOf<Plan extends RestorePlan>(saved: SavedCluster, options: PlanOptions<Plan>): Plan {
+export function planClusterRestore<Plan extends RestorePlan>(saved: SavedCluster, options: PlanOptions<Plan>): Plan {
   const { planner, brokerIds, restoreId, droppedUser } = options
   const seed = JSON.stringify([restoreId, saved.id, ...(droppedUser === undefined ? [] : [droppedUser])])
   const origin = saved.cut === undefined ? undefined : saved.location

@@ -7,7 +7,7 @@ import { makeDirectory, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
 import type { RestorePlan, RestorePlanner, TaskHost } from '../host.ts'
 import { copySecure, namedDirectories } from '../log-directories.ts'
 import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
-import { planOf, restoreBrokers } from './restore-brokers.ts'
+import { planClusterRestore, restoreBrokers } from './restore-brokers.ts'
 import type { SavedCluster } from './saved-cluster.ts'
 import { verifyLogs } from './verify-logs.ts'
 
@@ -50,7 +50,7 @@ export async function verifyCluster(
   saved: SavedCluster,
   { planner, withProgress }: ClusterRestoreHost<RestorePlan>
 ): Promise<{ readonly plan: RestorePlan; readonly damage: readonly string[] }> {
-  const plan = planOf(saved, { planner, brokerIds: saved.brokerIds, restoreId: '' })
+  const plan = planClusterRestore(saved, { planner, brokerIds: saved.brokerIds, restoreId: '' })
   const damage = await withProgress(async onBytes => [
     ...(await verifyLogs(saved, onBytes)),
     ...((await saved.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
@@ -69,7 +69,7 @@ export async function restoreCluster<Plan extends RestorePlan>(
   const layout = layoutOf(saved, options)
   const { brokerIds, roots, logDirs } = layout
   requireEmpty(roots)
-  const plan = planOf(saved, { planner, brokerIds, restoreId, droppedUser })
+  const plan = planClusterRestore(saved, { planner, brokerIds, restoreId, droppedUser })
   if (droppedUser !== undefined && !plan.users.has(droppedUser))
     throw new BackupUsageError(`--drop-user: the backup has no user ${droppedUser}`)
   const bytes = saved.logs

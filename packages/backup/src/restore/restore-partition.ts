@@ -1,7 +1,7 @@
 // Builds the replicas of one partition from its saved batches, and checks them on the way.
 import type { Clock, Disk } from '@streambus/base'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
-import { AppendRefused, fillerFor, Log } from '@streambus/storage-log'
+import { AppendError, fillerFor, Log } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'
 import type { OnBytes } from '../host.ts'
 import { endOpenTransactions, openOfflineLog } from '../offline-log.ts'
@@ -39,7 +39,7 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
       const batches = hasStarted ? all : withoutDeleted(all, startOffset)
       if (batches.length === 0) return
       if (!hasStarted) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
-      for (const log of logs) log.appendFollowed(batches, leaderEpoch, () => {})
+      for (const log of logs) log.appendAsFollower(batches, leaderEpoch, () => {})
     }
     let hasSkipped = false
     await read(saved, {
@@ -53,7 +53,7 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
     if (!hasStarted) begin(startOffset)
     for (const log of logs) {
       if (hasSkipped && log.logEndOffset < endOffset)
-        log.appendFollowed(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})
+        log.appendAsFollower(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})
       if (log.logEndOffset !== endOffset) throw new CorruptBackupError(`${name} does not end at offset ${endOffset}`)
       log.deleteRecordsBefore(startOffset)
       endOpenTransactions(log, cutMs, saved.unmarkedProducerIds)
@@ -62,7 +62,7 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
     return logs[0]?.logEndOffset ?? endOffset
   } catch (error) {
     for (const log of logs) log.closeUnclean()
-    const isCorrupt = error instanceof AppendRefused && error.errorName === 'CORRUPT_MESSAGE'
+    const isCorrupt = error instanceof AppendError && error.errorName === 'CORRUPT_MESSAGE'
     throw isCorrupt ? new CorruptBackupError(`${name} has a corrupt batch`, { cause: error }) : error
   }
 }

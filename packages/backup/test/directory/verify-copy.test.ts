@@ -14,7 +14,7 @@ test('a producer snapshot below the first segment, which retention has left, doe
   const builder = new RecordBatchBuilder().append({ key: null, value: Buffer.alloc(700), headers: [], timestamp: 1 })
   for (const id of [0, 1, 2]) {
     const batch = builder.build({ baseOffset: id, leaderEpoch: 0, producerId: id, producerEpoch: 0, baseSequence: 0 })
-    log.appendFollowed(batch, 0, () => {})
+    log.appendAsFollower(batch, 0, () => {})
   }
   const older = `${directory}/${'1'.padStart(20, '0')}.snapshot`
   const snapshot = fs.readFileSync(older)

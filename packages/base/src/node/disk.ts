@@ -253,7 +253,7 @@ function syncDirectorySoon(path: string, done: (error: DiskError | null) => void
 }
 
 /** False if the file system cannot fsync this directory, so that a power loss may undo creations and renames. */
-export function keepsNames(directory: string): boolean {
+export function supportsDirectoryFsync(directory: string): boolean {
   try {
     return syncDirectory(directory)
   } catch {

@@ -1,5 +1,12 @@
 export { afterTurn } from './after-turn.ts'
 export { PauseDetector } from './pause-detector.ts'
 export { SharedResult } from './shared-result.ts'
-export { atMost, backoffMs, Sleeper, sleep } from './sleep.ts'
-export { inStep, resultSoon, runSliced, SlicedWork, slicedResult, turnKeeper } from './time-slices.ts'
+export { backoffMs, Sleeper, sleep, waitAtMost } from './sleep.ts'
+export {
+  BackgroundTasks,
+  runInLockstep,
+  runSliced,
+  slicedResult,
+  slicedResultOrSync,
+  timeSlicer
+} from './time-slices.ts'

@@ -4,7 +4,7 @@ import type { Clock } from '../clock.ts'
 export interface SharedResultOptions<T> {
   readonly clock: Clock
   /** How long a result stays cached after it was computed. */
-  readonly youngMs: number
+  readonly ttlMs: number
   readonly compute: () => Promise<T>
 }
 
@@ -21,15 +21,15 @@ export class SharedResult<T> {
   /** Rejects if `compute` does; the next call then computes again. */
   get(): Promise<T> {
     if (this.#inFlight !== null) return this.#inFlight
-    this.dropOld()
+    this.dropExpired()
     if (this.#last !== null) return Promise.resolve(this.#last.value)
     this.#inFlight = this.#compute().finally(() => (this.#inFlight = null))
     return this.#inFlight
   }
 
   /** Frees an expired result. Call periodically, because results may be large. */
-  dropOld(): void {
-    const { clock, youngMs } = this.#options
+  dropExpired(): void {
+    const { clock, ttlMs: youngMs } = this.#options
     if (this.#last !== null && clock.monotonicMs() - this.#last.atMs >= youngMs) this.#last = null
   }
 

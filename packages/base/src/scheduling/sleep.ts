@@ -6,7 +6,7 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number): Promise<void> {
 }
 
 /** Waits for `work`, but no longer than `ms`, and leaves no timer behind. */
-export function atMost<T>(clock: Pick<Clock, 'after'>, ms: number, work: Promise<T>): Promise<T | void> {
+export function waitAtMost<T>(clock: Pick<Clock, 'after'>, ms: number, work: Promise<T>): Promise<T | void> {
   const timeout = Promise.withResolvers<void>()
   const timer = clock.after(ms, timeout.resolve)
   return Promise.race([work, timeout.promise]).finally(() => timer.cancel())

@@ -1,5 +1,5 @@
 // Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
-// `runSliced` and its variants when a caller waits for the work, and `SlicedWork` for background tasks.
+// `runSliced` and its variants when a caller waits for the work, and `BackgroundTasks` for background tasks.
 import type { Clock, Timer } from '../clock.ts'
 import type { DiskWork } from '../disk.ts'
 
@@ -33,7 +33,7 @@ export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = B
  * For asynchronous work: call the result between steps. It returns null while the turn has time left, and otherwise a
  * promise for the next turn.
  */
-export function turnKeeper(clock: Clock, budgetMs: number): () => Promise<void> | null {
+export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> | null {
   let untilMs = clock.monotonicMs() + budgetMs
   return () => {
     if (clock.monotonicMs() < untilMs) return null
@@ -50,8 +50,8 @@ export function turnKeeper(clock: Clock, budgetMs: number): () => Promise<void> 
  * Runs all `works` in lockstep: each takes one step (time-sliced), then their disk waits run concurrently, and so on.
  * Rejects with the error of any of them.
  */
-export async function inStep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
-  const pause = turnKeeper(clock, STEP_MS)
+export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
+  const pause = timeSlicer(clock, STEP_MS)
   let left: Waiting[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
   while (left.length > 0) {
     const waiting: Waiting[] = []
@@ -91,7 +91,7 @@ export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, bu
  * Returns the result synchronously if one turn suffices, as it usually does, and otherwise a promise. Work that does
  * not yield never reads the clock.
  */
-export function resultSoon<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
+export function slicedResultOrSync<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
   let step = work.next()
   if (step.done === true) return step.value
   const untilMs = clock.monotonicMs() + budgetMs
@@ -115,7 +115,7 @@ const BACKGROUND_BUDGET_MS = 5
 /** The pause between slices, which limits background work to half of the time. */
 const BACKGROUND_PAUSE_MS = 5
 
-export interface SlicedWorkOptions {
+export interface BackgroundTasksOptions {
   readonly clock: Clock
   /**
    * Called with the error of a step, after which the rest of that task is dropped. If it throws, the process crashes.
@@ -124,12 +124,12 @@ export interface SlicedWorkOptions {
 }
 
 /** A queue of background tasks that run one at a time, with pauses for client requests. Each task is a generator. */
-export class SlicedWork {
-  readonly #options: SlicedWorkOptions
+export class BackgroundTasks {
+  readonly #options: BackgroundTasksOptions
   readonly #queue = new Map<string, Generator<void, void>>()
   #timer: Timer | null = null
 
-  constructor(options: SlicedWorkOptions) {
+  constructor(options: BackgroundTasksOptions) {
     this.#options = options
   }
 

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { mayBeInUse, syncedDirectory } from '../../src/index.ts'
-import { keepsNames, nodeDisk } from '../../src/node/index.ts'
+import { nodeDisk, supportsDirectoryFsync } from '../../src/node/index.ts'
 
 const { platform } = process
 const setPlatform = (value: string): unknown => Object.defineProperty(process, 'platform', { value })
@@ -28,7 +28,7 @@ test('a directory is fsynced through a writable handle, and EPERM is an error on
   const { openSync } = fs
   const open = vi.spyOn(fs, 'openSync').mockImplementation(() => openSync(directory.path, 'r'))
   vi.spyOn(fs, 'fsyncSync').mockImplementation(failing('EPERM'))
-  expect(keepsNames(directory.path)).toBe(false)
+  expect(supportsDirectoryFsync(directory.path)).toBe(false)
   expect(open).toHaveBeenCalledWith(directory.path, 'r+')
   setPlatform('linux')
   expect(() => nodeDisk.syncDirectory(directory.path)).toThrow('EPERM')

@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { readWhole, syncedDirectory } from '../../src/index.ts'
-import { keepsNames, nodeDisk } from '../../src/node/index.ts'
+import { nodeDisk, supportsDirectoryFsync } from '../../src/node/index.ts'
 
 let directory = ''
 
@@ -100,7 +100,7 @@ test.skipIf(!fs.existsSync('/proc/self'))('mkdir fails immediately on a file sys
 // procfs cannot fsync directories, and fails like the shared folders of virtual machines.
 test.runIf(process.platform === 'linux')('an unsupported directory fsync is not an error', async () => {
   nodeDisk.syncDirectory('/proc/self')
-  expect([keepsNames('/proc/self'), keepsNames(directory)]).toEqual([false, true])
+  expect([supportsDirectoryFsync('/proc/self'), supportsDirectoryFsync(directory)]).toEqual([false, true])
   expect(() => nodeDisk.syncDirectory(`${directory}/missing`)).toThrow(/fsync .*ENOENT/)
   for (const each of ['/proc/self', directory]) await syncedDirectory(nodeDisk, each)
   await expect(syncedDirectory(nodeDisk, `${directory}/missing`)).rejects.toThrow(/open .*ENOENT/)

@@ -10,7 +10,7 @@ function setup() {
     runs.push(run)
     return run.promise
   }
-  return { clock, runs, shared: new SharedResult({ clock, youngMs: 1_000, compute }) }
+  return { clock, runs, shared: new SharedResult({ clock, ttlMs: 1_000, compute }) }
 }
 
 test('concurrent callers, and callers within a second, share one result', async () => {
@@ -45,10 +45,10 @@ test('an expired result is freed, and a fresh one is kept', async () => {
   const first = shared.get()
   runs[0]?.resolve('one')
   await first
-  shared.dropOld()
+  shared.dropExpired()
   expect(await shared.get()).toBe('one')
   clock.advance(1_000)
-  shared.dropOld()
+  shared.dropExpired()
   void shared.get()
   expect(runs).toHaveLength(2)
 })

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { SlicedWork } from '../../src/scheduling/time-slices.ts'
+import { BackgroundTasks } from '../../src/scheduling/time-slices.ts'
 
 /** A clock that tasks can advance from inside a timer callback. */
 class BusyClock extends ManualClock {
@@ -18,7 +18,7 @@ class BusyClock extends ManualClock {
 function setup() {
   const clock = new BusyClock()
   const errors: unknown[] = []
-  const sliced = new SlicedWork({ clock, onError: error => void errors.push(error) })
+  const sliced = new BackgroundTasks({ clock, onError: error => void errors.push(error) })
   const done: string[] = []
   /** `count` steps of a millisecond each. */
   function* work(name: string, count: number): Generator<void, void> {

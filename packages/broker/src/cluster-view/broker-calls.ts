@@ -21,7 +21,7 @@ export interface BrokerCallsOptions<Services> {
   readonly clock: Clock
   /** This broker's implementation. */
   readonly local: Services
-  readonly others: Pick<OtherBrokers, 'ask'>
+  readonly others: Pick<OtherBrokers, 'call'>
   /** A broker that takes longer counts as missing. */
   readonly timeoutMs: number
 }
@@ -45,7 +45,7 @@ export class BrokerCalls<Services extends Handlers<Services>> {
     const timeout = Promise.withResolvers<null>()
     const timer = clock.after(timeoutMs, () => timeout.resolve(null))
     try {
-      return (await Promise.race([others.ask(brokerId, name, request), timeout.promise])) as Response | null
+      return (await Promise.race([others.call(brokerId, name, request), timeout.promise])) as Response | null
     } catch (error) {
       if (error instanceof CoordinatorError) return null
       throw error

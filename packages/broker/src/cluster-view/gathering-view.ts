@@ -1,5 +1,5 @@
 // Implements ClusterView by gathering the reports of the brokers that own each part.
-import { SharedResult, turnKeeper } from '@streambus/base/scheduling'
+import { SharedResult, timeSlicer } from '@streambus/base/scheduling'
 import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
 import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
@@ -45,11 +45,11 @@ export class GatheringView implements ClusterView {
       nodeId: options.view.brokerId,
       timeoutMs: EVENTS_TIMEOUT_MS
     })
-    this.#groups = new SharedResult({ clock: options.clock, youngMs: 0, compute: () => this.#gatherGroups() })
+    this.#groups = new SharedResult({ clock: options.clock, ttlMs: 0, compute: () => this.#gatherGroups() })
   }
 
   groups(): Promise<Gathered<readonly GroupLagView[]>> {
-    return this.#groups.get().finally(() => this.#groups.dropOld())
+    return this.#groups.get().finally(() => this.#groups.dropExpired())
   }
 
   async group(groupId: string): Promise<Gathered<GroupView | null>> {
@@ -89,7 +89,7 @@ export class GatheringView implements ClusterView {
   async topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>> {
     const { view, clock } = this.#options
     const byName = new Map<string, TopicView>()
-    const pause = turnKeeper(clock, SLICE_MS)
+    const pause = timeSlicer(clock, SLICE_MS)
     for (const name of names) {
       const topic = view.topic(name)
       if (topic !== null) byName.set(name, topic)

@@ -17,7 +17,7 @@ import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { DiskWatch } from '../replica/log-dirs/disk-watch.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import {
   type BrokerCounts,
   type BrokerStatus,
@@ -52,7 +52,7 @@ export interface LocalParts {
   readonly quorum: MetadataQuorum
   readonly peers: Pick<Peers, 'isInContact' | 'mayBeFenced' | 'network'>
   readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
   /** The paths of the log directories that were empty before this start. */

@@ -1,7 +1,7 @@
 // Counts offline, under-replicated and under-min-ISR partitions from the metadata, for this broker and for the cluster.
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { PartitionHealth, ReplicaCounts } from './broker-view.ts'
 
 export interface Observer {
@@ -17,14 +17,14 @@ export interface Observer {
 /** The share of broker `nodeId` in the cluster's counts. */
 export function countReplicas(
   topics: Iterable<TopicImage>,
-  partitions: PartitionSet,
+  partitions: ReplicaManager,
   observer: Observer
 ): ReplicaCounts {
   const { nodeId, isController, exitedWithoutController = null } = observer
   const isOffline = offlineTest(partitions, observer)
   const countsOthers = isController || exitedWithoutController !== null
   // Offline replicas are counted separately.
-  const corrupt = [...partitions.damaged()].filter(({ replica }) => replica?.damage != null).length
+  const corrupt = [...partitions.corruptPartitions()].filter(({ replica }) => replica?.corruption != null).length
   const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
   const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, corrupt, laggingBrokers: new Set<number>() }
   for (const topic of topics) {
@@ -55,7 +55,7 @@ export function countReplicas(
 /** All partitions of the cluster. An offline partition is in no other count. */
 export function countPartitions(
   topics: Iterable<TopicImage>,
-  partitions: PartitionSet,
+  partitions: ReplicaManager,
   observer: Observer & { readonly minInSyncOf: (topic: TopicImage) => MinInSyncSetting }
 ): PartitionHealth {
   const isOffline = offlineTest(partitions, observer)
@@ -76,7 +76,7 @@ export function countPartitions(
 }
 
 function offlineTest(
-  partitions: PartitionSet,
+  partitions: ReplicaManager,
   { nodeId, exitedWithoutController }: Observer
 ): (topic: TopicImage, partition: PartitionImage) => boolean {
   const unusable = new Set([...partitions.offline()].map(({ topic, index }) => `${topic}-${index}`))

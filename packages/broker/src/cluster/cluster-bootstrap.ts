@@ -1,7 +1,7 @@
 // Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
 import type { Clock, Prng, Timer } from '@streambus/base'
 import { backoffMs, sleep } from '@streambus/base/scheduling'
-import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
+import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from '@streambus/raft/network'
 import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from '../controller/node-ids.ts'
 import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from '../controller/quorum/bootstrap.ts'
 
@@ -146,14 +146,14 @@ class ClusterBootstrap {
     return { clusterId: null, nodeId }
   }
 
-  #request(address: string): Promise<Welcome> {
-    return whoIsAt(address, this.#options.sockets, BOOTSTRAP_REQUEST)
+  #request(address: string): Promise<HandshakeResponse> {
+    return identifyPeer(address, this.#options.sockets, BOOTSTRAP_REQUEST)
   }
 
   /** Waits for all seeds, unless one is a member of a cluster. */
   async #handshakeSeeds(): Promise<Survey> {
     const { seeds, clock } = this.#options
-    const responses = new Map<string, Welcome | Error>()
+    const responses = new Map<string, HandshakeResponse | Error>()
     const enough = Promise.withResolvers<void>()
     const timers: Timer[] = []
     const requests = seeds.map(async seed => {
@@ -181,7 +181,7 @@ class ClusterBootstrap {
   async #admission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
     const requestNodeId = async (at: string): Promise<Admission> => {
-      const response = await whoIsAt(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
+      const response = await identifyPeer(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
       return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
     }
     const first = await requestNodeId(address)
@@ -218,7 +218,7 @@ class ClusterBootstrap {
   }
 }
 
-function isMember(response: Welcome | Error): response is Welcome {
+function isMember(response: HandshakeResponse | Error): response is HandshakeResponse {
   return !(response instanceof Error) && response.cluster !== ''
 }
 
@@ -229,7 +229,7 @@ function membersIn(survey: Survey): readonly Member[] {
 }
 
 /** Whether the address belongs to a program that does not speak the inter-broker protocol. */
-function isOtherProtocol(response: Welcome | Error): response is Error {
+function isOtherProtocol(response: HandshakeResponse | Error): response is Error {
   if (!(response instanceof Error)) return false
   const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException
   return code === 'ECONNRESET' || (code === undefined && message !== 'no response')

@@ -4,7 +4,7 @@ import { Sleeper, sleep } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
 import type { IsrChange } from '../controller/cluster-commands.ts'
-import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
+import { type ApiError, apiError, type Decide } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
 import {
   CLUSTER_COMMANDS,
@@ -77,16 +77,18 @@ export class ControllerClient {
         ...this.cluster,
         register: registration => this.#retry(() => this.cluster.register(registration)),
         electLeaders: (partitions, isUnclean) =>
-          this.cluster.electLeaders(partitions, isUnclean).catch(onRejected(refusal => errorsFor(partitions, refusal))),
+          this.cluster
+            .electLeaders(partitions, isUnclean)
+            .catch(onRejected(rejection => errorsFor(partitions, rejection))),
         reassign: requested =>
-          this.cluster.reassign(requested).catch(onRejected(refusal => errorsFor(requested, refusal))),
-        unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(refusal => refusal)),
-        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(refusal => refusal))
+          this.cluster.reassign(requested).catch(onRejected(rejection => errorsFor(requested, rejection))),
+        unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(rejection => rejection)),
+        raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(rejection => rejection))
       },
       quorumAdmin: {
         // Without a controller, this broker describes what it knows itself.
         describeQuorum: () => describeQuorum().catch(onRejected(() => quorumAdmin.describeQuorum())),
-        changeVoter: change => changeVoter(change).catch(onRejected(refusal => refusal))
+        changeVoter: change => changeVoter(change).catch(onRejected(rejection => rejection))
       }
     }
   }
@@ -138,14 +140,14 @@ export class ControllerClient {
         return controller.appliedIndex
       },
       createTopics: (topics, options) =>
-        remote.createTopics(topics, options).catch(onRejected(refusal => topics.map(() => refusal))),
+        remote.createTopics(topics, options).catch(onRejected(rejection => topics.map(() => rejection))),
       ensureTopics: names =>
         remote.ensureTopics(names).catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
-      deleteTopic: id => remote.deleteTopic(id).catch(onRejected(refusal => refusal)),
-      createPartitions: request => remote.createPartitions(request).catch(onRejected(refusal => refusal)),
+      deleteTopic: id => remote.deleteTopic(id).catch(onRejected(rejection => rejection)),
+      createPartitions: request => remote.createPartitions(request).catch(onRejected(rejection => rejection)),
       alterAllConfigs: alterations =>
-        remote.alterAllConfigs(alterations).catch(onRejected(refusal => alterations.map(() => refusal))),
-      alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as Refusal,
+        remote.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
+      alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
       execute: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
       applied: () => controller.applied(),
@@ -181,15 +183,15 @@ export class ControllerClient {
   }
 }
 
-function errorsFor(partitions: readonly unknown[], { errorCode }: Refusal): ErrorName[] {
+function errorsFor(partitions: readonly unknown[], { errorCode }: ApiError): ErrorName[] {
   return partitions.map(() => errorByCode(errorCode).name)
 }
 
 /** A rejection handler that maps ProposalRefused to a result and rethrows other errors. */
-export function onRejected<T>(result: (refusal: Refusal) => T): (error: unknown) => T {
+export function onRejected<T>(result: (rejection: ApiError) => T): (error: unknown) => T {
   return error => {
     if (!(error instanceof ProposalRefused)) throw error
-    return result(refuse(error.errorName, error.message))
+    return result(apiError(error.errorName, error.message))
   }
 }
 

@@ -13,7 +13,7 @@ import { peerIdOf, type QuorumMember } from '../controller/quorum/metadata-quoru
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import { QuorumNetwork, type QuorumNetworkOptions } from '../controller/quorum/quorum-network.ts'
-import { isMoving } from '../controller/reassignment.ts'
+import { isReassigning } from '../controller/reassignment.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
 import { TcpLeaderLink } from '../replica/replication/leader-links.ts'
@@ -23,7 +23,7 @@ import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Services } from '../rpc/other-brokers.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from '../rpc/rpc.ts'
-import { PORT_GIVEN, PORT_WANTED, type RpcName } from '../rpc/table.ts'
+import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST, type RpcName } from '../rpc/table.ts'
 import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClusterClock } from './cluster-clock.ts'
@@ -37,7 +37,7 @@ export interface NetworkPeersOptions
   readonly nodeId: number
   readonly directoryId: string
   /** The port in `listen` is a default. If it is in use, a single broker runs without it. */
-  readonly isPreset: boolean
+  readonly isDefaultPort: boolean
   readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
   /** Startup is waiting for a controller, which needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
@@ -91,7 +91,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly replication: Replication
   readonly survey: ReplicaSurvey = this
   readonly clock: ClusterClock
-  readonly agedMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
+  readonly retentionTimeMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
   readonly #isrChanges: AlterPartitionBatcher
@@ -110,7 +110,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   #secondCluster: Error | null = null
   #isStopped = false
   /** Follower connections are rejected until `ready`. */
-  #connections: Connections = { take: socket => void socket.destroy(), dismiss() {} }
+  #connections: Connections = { take: socket => void socket.destroy(), disconnectClients() {} }
 
   constructor(options: NetworkPeersOptions) {
     const { clock, prng, nodeId, directoryId } = options
@@ -126,7 +126,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       ...options,
       id: this.#memberId,
       onHandshake: request =>
-        request === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
+        request === RELEASE_PORT_REQUEST ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
       handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
       onKafkaConnection: (brokerId, socket) => this.#connections.take(socket, brokerId),
       onPeerExited: () => void this.#components?.membership.reconcile(),
@@ -180,7 +180,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#local = local
     const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
     const liveness = new BrokerLiveness(context)
-    const quorumAdmin = new QuorumAdmin({ ...context, heardMs: member => liveness.lastContactMs(member) })
+    const quorumAdmin = new QuorumAdmin({ ...context, lastContactMs: member => liveness.lastContactMs(member) })
     const apis = new ControllerApis(context, liveness, quorumAdmin)
     const client = new ControllerClient({
       ...context,
@@ -192,7 +192,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const lifecycle = new BrokerLifecycle({ ...context, routed: client.cluster })
     const onQuorumLost = (): void => {
       this.#options.onQuorumLost()
-      this.#connections.dismiss()
+      this.#connections.disconnectClients()
     }
     const onMetadataStalled = (isStalled: boolean): void => {
       if (isStalled) {
@@ -212,10 +212,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
     const { quorum } = this.#local as LocalMetadata
-    const { isPreset, onPortTaken, onWaiting, seeds } = this.#options
+    const { isDefaultPort, onPortTaken, onWaiting, seeds } = this.#options
     const { membership, lifecycle, client } = this.#connected
     const listenResult = await this.network.listen().catch((error: Error) => error)
-    if (listenResult instanceof Error && !isPreset) throw listenResult
+    if (listenResult instanceof Error && !isDefaultPort) throw listenResult
     await startLog()
     if (listenResult instanceof Error) {
       // Other members learn the new port when this broker connects to them.
@@ -289,10 +289,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** Releases an unused default port, which another broker on this machine needs for clients. */
   #releasePort(): string {
-    if (!this.#options.isPreset || this.#local?.quorum.members.length !== 1) return ''
+    if (!this.#options.isDefaultPort || this.#local?.quorum.members.length !== 1) return ''
     this.network.stopListening()
     this.#options.onPortTaken(null, false)
-    return PORT_GIVEN
+    return PORT_RELEASED_RESPONSE
   }
 
   onControllerActive(): void {
@@ -313,7 +313,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const { nodeId } = this.#options
     let reassigning = 0
     for (const { partitions } of this.#local?.store.image.topics() ?? [])
-      reassigning += partitions.filter(each => each.leader === nodeId && isMoving(each)).length
+      reassigning += partitions.filter(each => each.leader === nodeId && isReassigning(each)).length
     return { peers: this.replication.lags(), members: this.#memberStates(), reassigning }
   }
 
@@ -404,7 +404,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return leader < 0 || leader === this.#options.nodeId ? null : leader
   }
 
-  async ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
+  async call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
     try {
       const id = this.#memberOf(brokerId)
       const { answer } = await sendRpc(this.network.calls, id, { name, args }, RPC_TIMEOUT_MS)
@@ -423,7 +423,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return surveyLogs(store.image, partitions, async (nodeId, own) => {
       if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
       try {
-        return (await this.ask(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
+        return (await this.call(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
       } catch (error) {
         if (!(error instanceof CoordinatorError)) throw error
         return null
@@ -449,7 +449,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   async #fetchWallClock(brokerId: number): Promise<number | null> {
     try {
-      return (await this.ask(brokerId, 'wallClock', [])) as number
+      return (await this.call(brokerId, 'wallClock', [])) as number
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

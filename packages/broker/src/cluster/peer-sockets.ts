@@ -1,14 +1,14 @@
 // Creates the inter-broker sockets: mutual TLS if the cluster has a CA, otherwise plain TCP.
 import type { Clock, Disk } from '@streambus/base'
 import type { KeyAndCertificate } from '@streambus/base/certificates'
-import type { OnRefused, Sockets } from '@streambus/raft/network'
+import type { Sockets, TlsErrorListener } from '@streambus/raft/network'
 import type { Config } from '../config/load.ts'
 
 export interface PeerSocketsOptions {
   readonly disk: Disk
   readonly clock: Clock
   /** A peer does not use TLS, or its certificate is from another CA. */
-  readonly onRefused?: OnRefused
+  readonly onRefused?: TlsErrorListener
 }
 
 /** Each broker issues its own certificate and renews it before it expires. Rejects with a message for the operator. */

@@ -24,7 +24,7 @@ export interface Connections {
   /** Serves the Fetch requests of a follower on broker `brokerId`. */
   take(socket: Socket, brokerId: number): void
   /** Closes all client connections. Clients may reconnect. */
-  dismiss(): void
+  disconnectClients(): void
   /** See Listener. */
   restrictTo?(brokerIds: ReadonlySet<number> | null): void
 }
@@ -39,7 +39,7 @@ export interface Peers extends OtherBrokers {
   /** The clock for partition logs; see ClusterClock. */
   readonly logClock: Clock
   /** The time by which records age, given the local time. Undefined: there is no other clock to compare with. */
-  readonly agedMs: ((wallMs: number) => number) | undefined
+  readonly retentionTimeMs: ((wallMs: number) => number) | undefined
   /** For the replica layer and the metadata log only. Null without an inter-broker listener. */
   readonly replication: Replication | null
   readonly network: QuorumNetwork | null
@@ -82,14 +82,14 @@ export function singleBroker(clock: Clock): Peers {
     isJoining: false,
     clock,
     logClock: clock,
-    agedMs: undefined,
+    retentionTimeMs: undefined,
     replication: null,
     network: null,
     survey: null,
     connect: ({ quorum, controller, cluster }) => ({
       controller,
       cluster,
-      quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null })
+      quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null })
     }),
     serve() {},
     start: startLog => startLog(),

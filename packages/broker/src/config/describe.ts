@@ -174,7 +174,7 @@ export function overridesProblem(resource: 'topic' | 'broker', overrides: Readon
 }
 
 /** Whether the setting's value may be logged. False for an unknown name, which may be a misspelt secret. */
-export function isShownSetting(name: string): boolean {
+export function isLoggableSetting(name: string): boolean {
   if (isTopicSettingName(name) || isGroupConfigName(name)) return true
   if (IGNORED_TOPIC_SETTINGS.has(name) || isPublicKafkaSetting(name)) return !isSecret(name)
   const setting: Setting<unknown> | undefined = isSettingName(name) ? SETTINGS[name] : listenerSetting(name)?.setting

@@ -56,11 +56,11 @@ export interface TopicConfigProblem {
 export function electionRule(
   configs: ReadonlyMap<string, string>,
   broker: ConfigValues
-): { readonly isUncleanAllowed: boolean; readonly mayForget: boolean } {
+): { readonly isUncleanAllowed: boolean; readonly mayLoseUnflushed: boolean } {
   const values = topicValues(configs, broker)
   return {
     isUncleanAllowed: values['unclean.leader.election.enable'],
-    mayForget: values['flush.policy'] === 'os'
+    mayLoseUnflushed: values['flush.policy'] === 'os'
   }
 }
 

@@ -1,37 +1,37 @@
 // Creates and deletes ACLs, with one controller command per request.
 
 import { type AclRule, ruleKey, ruleProblem } from '@streambus/admin/acl'
-import { NO_ERROR, refuse } from './command-queue.ts'
-import type { Commands, Refusal } from './controller.ts'
+import { apiError, NO_ERROR } from './command-queue.ts'
+import type { ApiError, Commands } from './controller.ts'
 
-export interface DeletedAcls extends Refusal {
+export interface DeletedAcls extends ApiError {
   readonly rules: readonly AclRule[]
 }
 
 /** One result per ACL, in order. An existing ACL counts as created. */
-export function createAcls(controller: Commands, rules: readonly (AclRule | Refusal)[]): Promise<Refusal[]> {
+export function createAcls(controller: Commands, rules: readonly (AclRule | ApiError)[]): Promise<ApiError[]> {
   return controller.execute(
     'alter_acls',
     () => {
       const { acls } = controller.image
       const added = new Map<string, AclRule>()
-      const results = rules.map((rule): Refusal => {
+      const results = rules.map((rule): ApiError => {
         if ('errorCode' in rule) return rule
         const problem = ruleProblem(rule)
-        if (problem !== null) return refuse('INVALID_REQUEST', problem)
+        if (problem !== null) return apiError('INVALID_REQUEST', problem)
         if (!acls.has(rule)) added.set(ruleKey(rule), rule)
         return NO_ERROR
       })
       return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), respond: () => results }
     },
-    refusal => rules.map(() => refusal)
+    rejection => rules.map(() => rejection)
   )
 }
 
 /** The ACLs that each filter has deleted. An ACL that matches several filters is in all their results. */
 export function deleteAcls(
   controller: Commands,
-  filters: readonly (((rule: AclRule) => boolean) | Refusal)[]
+  filters: readonly (((rule: AclRule) => boolean) | ApiError)[]
 ): Promise<DeletedAcls[]> {
   return controller.execute(
     'alter_acls',
@@ -43,6 +43,6 @@ export function deleteAcls(
       const removed = new Set(results.flatMap(({ rules }) => rules))
       return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), respond: () => results }
     },
-    refusal => filters.map(() => ({ ...refusal, rules: [] }))
+    rejection => filters.map(() => ({ ...rejection, rules: [] }))
   )
 }

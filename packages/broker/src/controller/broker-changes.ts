@@ -7,7 +7,7 @@ import { type ElectionContext, elect, withChange, withMinInSync } from './electi
 
 export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
   /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
 }
 
 /** The topic settings that affect elections. */
@@ -75,14 +75,14 @@ export function applyBrokerRegistrationChange(
   const isReleased = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
-    const { mayForget, ...rule } = rules(topic)
+    const { mayLoseUnflushed, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
       const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
       let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
       if (isUncleanShutdown && comparesLogs) next = withUnverified(elected, nodeId)
-      else if (isUncleanShutdown && mayForget) next = withoutEligible(elected, nodeId)
+      else if (isUncleanShutdown && mayLoseUnflushed) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
     }
   }

@@ -16,12 +16,18 @@ import {
   type Registration,
   registerBroker
 } from './broker-changes.ts'
-import { type CommandQueue, type Decide, NO_ERROR, type Refusal, refuse } from './command-queue.ts'
+import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import { type ElectionContext, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'
-import { cancelReassignment, fenceRemovedReplicas, finishReassignment, isMoving, reassign } from './reassignment.ts'
+import {
+  cancelReassignment,
+  fenceRemovedReplicas,
+  finishReassignment,
+  isReassigning,
+  reassign
+} from './reassignment.ts'
 
 export interface PartitionName {
   readonly topicId: string
@@ -99,17 +105,17 @@ export class ClusterCommands {
   }: {
     readonly version: number
     readonly validateOnly: boolean
-  }): Promise<Refusal> {
+  }): Promise<ApiError> {
     const { image } = this.#options
     return this.#run(
       'raise_version',
       () => {
         const problem = raiseProblem(image, version)
-        if (problem !== null) return { records: [], respond: () => refuse('INVALID_UPDATE_VERSION', problem) }
+        if (problem !== null) return { records: [], respond: () => apiError('INVALID_UPDATE_VERSION', problem) }
         const isChanged = !validateOnly && version > image.protocolVersion
         return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => NO_ERROR }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
@@ -148,26 +154,26 @@ export class ClusterCommands {
    * Unregisters a broker permanently. A live broker must have no replicas, and exits when it applies the record. A
    * fenced broker may keep replicas, which a new broker with the same id inherits.
    */
-  unregister(nodeId: number): Promise<Refusal> {
+  unregister(nodeId: number): Promise<ApiError> {
     const { image, rules } = this.#options
     return this.#run(
       'change_broker',
       () => {
-        const rejected = (refusal: Refusal) => ({ records: [], respond: () => refusal })
+        const rejected = (rejection: ApiError) => ({ records: [], respond: () => rejection })
         const broker = image.brokers.get(nodeId)
         if (broker === undefined) {
-          return rejected(refuse('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
+          return rejected(apiError('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
         }
         const { isFenced } = broker
         const isOther = (other: RegisteredBroker): boolean => other !== broker && !other.isFenced && !other.isStopping
         if (!isFenced && ![...image.brokers.values()].some(isOther)) {
-          return rejected(refuse('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
+          return rejected(apiError('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
         const heldCount = isFenced ? 0 : replicaCount(image, nodeId)
         if (heldCount > 0) {
           const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
           return rejected(
-            refuse('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`)
+            apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`)
           )
         }
         const fenced = isFenced
@@ -176,7 +182,7 @@ export class ClusterCommands {
         const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
         return { records: [...fenced, removed], respond: () => NO_ERROR }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
@@ -237,7 +243,7 @@ export class ClusterCommands {
   async finishReassignments(): Promise<void> {
     const ready: PartitionName[] = []
     for (const topic of this.#options.image.topics()) {
-      for (const partition of topic.partitions.filter(isMoving)) {
+      for (const partition of topic.partitions.filter(isReassigning)) {
         const isReady = finishReassignment(partition, this.#electionContextOf(topic)) !== partition
         if (isReady) ready.push({ topicId: topic.id, index: partition.index })
       }
@@ -271,7 +277,7 @@ export class ClusterCommands {
   }
 
   /** CommandQueue.run, which also reports the elections among the committed records. */
-  #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
     const decided: Decide<T> = () => {
       const { records, respond } = decide()

@@ -8,19 +8,19 @@ import { metadataLevelOf } from '../rpc/table.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
 import type { MetadataStore } from './quorum/metadata-store.ts'
-import { type MetadataDecider, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
+import { type LeaderChangeListener, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
 
 /** A command's result: Kafka's error code, which is NONE for success, and a message. */
-export interface Refusal {
+export interface ApiError {
   readonly errorCode: number
   readonly errorMessage: string
 }
 
-export function refuse(error: ErrorName, errorMessage: string): Refusal {
+export function apiError(error: ErrorName, errorMessage: string): ApiError {
   return { errorCode: Errors[error].code, errorMessage }
 }
 
-export const NO_ERROR = refuse('NONE', '')
+export const NO_ERROR = apiError('NONE', '')
 
 /** Computes, from the committed image only, a command's records and its response once they are committed. */
 export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
@@ -50,7 +50,7 @@ class UnsafeChange extends ProposalRefused {
  * applied locally, respond. Every broker has a queue, but only the active controller's executes commands; the others
  * reject them with NOT_CONTROLLER.
  */
-export class CommandQueue implements MetadataDecider {
+export class CommandQueue implements LeaderChangeListener {
   readonly #options: CommandQueueOptions
   readonly #probe: ControllerProbe
   #isActive = false
@@ -82,7 +82,7 @@ export class CommandQueue implements MetadataDecider {
    * `onRefused` builds the response if this broker is not the active controller, the metadata log is full, or the
    * records break a partition invariant. Without it, the promise rejects.
    */
-  run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
     const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
@@ -99,7 +99,7 @@ export class CommandQueue implements MetadataDecider {
     return run
   }
 
-  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (refusal: Refusal) => T): Promise<T> {
+  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
@@ -114,7 +114,7 @@ export class CommandQueue implements MetadataDecider {
       return respond()
     } catch (error) {
       if (!(error instanceof ProposalRefused) || onRefused === undefined) throw error
-      return onRefused(refuse(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
+      return onRefused(apiError(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
     }
   }
 

@@ -16,13 +16,13 @@ import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-nam
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { isAvailable } from './cluster-commands.ts'
-import { type CommandQueue, type Decide, NO_ERROR, type Refusal, refuse } from './command-queue.ts'
+import { type ApiError, apiError, type CommandQueue, type Decide, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
 
-export type { Refusal } from './command-queue.ts'
+export type { ApiError } from './command-queue.ts'
 
 const PRODUCER_ID_BLOCK = 1_000
 /** Keeps each batch of directory assignments small. */
@@ -44,7 +44,7 @@ export interface NewTopic {
 }
 
 /** Topics that earlier commands of the same request have planned. */
-export interface PlannedBefore {
+export interface EarlierTopics {
   readonly names: readonly string[]
   readonly partitions: number
 }
@@ -59,7 +59,7 @@ interface PlannedTotals {
   readonly place: Placement
 }
 
-export type CreatedTopic = Refusal | { readonly errorCode: 0; readonly topic: TopicImage }
+export type CreatedTopic = ApiError | { readonly errorCode: 0; readonly topic: TopicImage }
 
 /** One change of one setting. `append` and `subtract` apply to lists. */
 export type ConfigOperation =
@@ -78,7 +78,7 @@ export interface ConfigAlteration {
 }
 
 /** The values to set or, if null, to delete; or the reason for rejecting the change. */
-export type ConfigChanges = ReadonlyMap<string, string | null> | Refusal
+export type ConfigChanges = ReadonlyMap<string, string | null> | ApiError
 
 export interface ControllerOptions {
   readonly queue: CommandQueue
@@ -186,7 +186,7 @@ export class Controller {
    */
   createTopics(
     topics: readonly NewTopic[],
-    { validateOnly, before }: { readonly validateOnly: boolean; readonly before?: PlannedBefore }
+    { validateOnly, before }: { readonly validateOnly: boolean; readonly before?: EarlierTopics }
   ): Promise<CreatedTopic[]> {
     return this.#queue.run(
       'create_topics',
@@ -204,7 +204,7 @@ export class Controller {
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
         return { records, respond: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
       },
-      refusal => topics.map(() => refusal)
+      rejection => topics.map(() => rejection)
     )
   }
 
@@ -222,7 +222,7 @@ export class Controller {
         const errorCode = isKnown ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
         return { records: isKnown ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
@@ -232,7 +232,7 @@ export class Controller {
     readonly partitionCount: number
     readonly assignments: readonly (readonly number[])[] | null
     readonly validateOnly: boolean
-  }): Promise<Refusal> {
+  }): Promise<ApiError> {
     return this.#queue.run(
       'create_partitions',
       () => {
@@ -241,17 +241,17 @@ export class Controller {
         const result = isRejected ? plan : NO_ERROR
         return { records: isRejected || request.validateOnly ? [] : plan.records, respond: () => result }
       },
-      refusal => refusal
+      rejection => rejection
     )
   }
 
-  async alterConfigs(alteration: ConfigAlteration): Promise<Refusal> {
+  async alterConfigs(alteration: ConfigAlteration): Promise<ApiError> {
     const [result] = await this.alterAllConfigs([alteration])
-    return result as Refusal
+    return result as ApiError
   }
 
   /** One result per alteration, in order, with one fsync for all. No resource may appear twice. */
-  alterAllConfigs(alterations: readonly ConfigAlteration[]): Promise<Refusal[]> {
+  alterAllConfigs(alterations: readonly ConfigAlteration[]): Promise<ApiError[]> {
     return this.#queue.run(
       'alter_configs',
       () => {
@@ -260,7 +260,7 @@ export class Controller {
         const records = [...configs, ...this.#options.minInSync.effectsOf(configs)]
         return { records, respond: () => plans.map(plan => ('records' in plan ? NO_ERROR : plan)) }
       },
-      refusal => alterations.map(() => refusal)
+      rejection => alterations.map(() => rejection)
     )
   }
 
@@ -281,7 +281,7 @@ export class Controller {
   }
 
   /** Executes a command that is defined outside this class. See CommandQueue.run. */
-  execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (refusal: Refusal) => T): Promise<T> {
+  execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (rejection: ApiError) => T): Promise<T> {
     return this.#queue.run(event, decide, onRefused)
   }
 
@@ -298,10 +298,10 @@ export class Controller {
     return this.#queue.settled()
   }
 
-  #planConfigs(alteration: ConfigAlteration): Refusal | { records: MetadataRecord[] } {
+  #planConfigs(alteration: ConfigAlteration): ApiError | { records: MetadataRecord[] } {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
-    if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
     // A stored default is not the user's: a replacement keeps it, and setting the same value makes it explicit.
     const current = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
     const changes = this.#options.configChanges(alteration, current)
@@ -316,18 +316,18 @@ export class Controller {
     topic: NewTopic,
     planned: PlannedTotals,
     collisions: NameCollisions
-  ): Refusal | { readonly records: MetadataRecord[] } {
+  ): ApiError | { readonly records: MetadataRecord[] } {
     const invalid = this.#nameError(topic.name)
     if (invalid !== null) return invalid
     const collision = collisions.problemOf(topic.name)
-    if (collision !== null) return refuse('INVALID_TOPIC_EXCEPTION', collision)
+    if (collision !== null) return apiError('INVALID_TOPIC_EXCEPTION', collision)
     const full = this.#options.spaceProblem()
-    if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
+    if (full !== null) return apiError('KAFKA_STORAGE_ERROR', full)
     const key = collisionKey(topic.name)
     if (planned.keys.has(key))
-      return refuse('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
+      return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
-    if (problem !== null) return refuse('INVALID_CONFIG', problem)
+    if (problem !== null) return apiError('INVALID_CONFIG', problem)
     const replicas = this.#replicasOf(topic, planned)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
@@ -351,19 +351,19 @@ export class Controller {
     return value === null ? explicit : [{ ...common, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicit]
   }
 
-  #nameError(name: string): Refusal | null {
+  #nameError(name: string): ApiError | null {
     const problem = nameProblem(name)
-    if (problem !== null) return refuse('INVALID_TOPIC_EXCEPTION', problem)
-    if (this.#state.topicByName(name) !== undefined) return refuse('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
+    if (problem !== null) return apiError('INVALID_TOPIC_EXCEPTION', problem)
+    if (this.#state.topicByName(name) !== undefined) return apiError('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
     const collision = this.#state.collidingTopic(collisionKey(name))
     if (collision === undefined) return null
-    return refuse(
+    return apiError(
       'INVALID_TOPIC_EXCEPTION',
       `${name} collides with ${collision}: "." and "_" are the same in metric names`
     )
   }
 
-  #replicasOf(topic: NewTopic, planned: PlannedTotals): readonly (readonly number[])[] | Refusal {
+  #replicasOf(topic: NewTopic, planned: PlannedTotals): readonly (readonly number[])[] | ApiError {
     const { assignments } = topic
     if (assignments !== null) {
       return (
@@ -382,14 +382,14 @@ export class Controller {
 
   #planPartitions(
     request: Parameters<Controller['createPartitions']>[0]
-  ): Refusal | { readonly records: MetadataRecord[] } {
+  ): ApiError | { readonly records: MetadataRecord[] } {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
-    if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
+    if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
     const firstIndex = topic.partitions.length
     const count = partitionCount - firstIndex
     if (count <= 0) {
-      return refuse(
+      return apiError(
         'INVALID_PARTITIONS',
         `topic ${name} already has ${firstIndex} partitions, so it cannot have ${partitionCount}`
       )
@@ -397,7 +397,7 @@ export class Controller {
     const tooMany = this.#partitionCountError(count)
     if (tooMany !== null) return tooMany
     const full = this.#options.spaceProblem()
-    if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
+    if (full !== null) return apiError('KAFKA_STORAGE_ERROR', full)
     // During a reassignment, `replicas` also lists the ones being removed.
     const [{ replicas: present, removing = [] }] = topic.partitions as [PartitionImage]
     const replicationFactor = present.length - removing.length
@@ -426,9 +426,9 @@ export class Controller {
     const brokers = all.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
     if (replicationFactor < 1 || replicationFactor > all.length) {
       const range = `replication factor ${replicationFactor} is outside 1…${all.length}, the number of brokers`
-      return refuse('INVALID_REPLICATION_FACTOR', range)
+      return apiError('INVALID_REPLICATION_FACTOR', range)
     }
-    if (brokers.length === 0) return refuse('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
+    if (brokers.length === 0) return apiError('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
     return placeReplicas({ ...wanted, brokers, away: all.filter(broker => !brokers.includes(broker)) })
   }
 
@@ -450,27 +450,27 @@ export class Controller {
   #partitionCountError(
     count: number,
     planned: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
-  ): Refusal | null {
+  ): ApiError | null {
     const most = PARTITIONS_PER_REQUEST_MAX - planned.partitions
-    if (count < 1 || count > most) return refuse('INVALID_PARTITIONS', `${count} partitions are outside 1…${most}`)
+    if (count < 1 || count > most) return apiError('INVALID_PARTITIONS', `${count} partitions are outside 1…${most}`)
     const present = this.#state.partitionCount + planned.partitions - planned.createdPartitions
     if (present + count <= PARTITIONS_MAX) return null
-    return refuse('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
+    return apiError('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
   #checkedAssignments(
     assignments: readonly (readonly number[])[],
     count: number
-  ): readonly (readonly number[])[] | Refusal {
+  ): readonly (readonly number[])[] | ApiError {
     if (assignments.length !== count) {
-      return refuse('INVALID_REPLICA_ASSIGNMENT', `${assignments.length} assignments for ${count} new partitions`)
+      return apiError('INVALID_REPLICA_ASSIGNMENT', `${assignments.length} assignments for ${count} new partitions`)
     }
     for (const nodes of assignments) {
       const isGood =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
       const problem = isGood ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
       if (!isGood || !nodes.some(id => isAvailable(this.#state, id)))
-        return refuse('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
+        return apiError('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }
     return assignments
   }

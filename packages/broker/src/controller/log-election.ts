@@ -11,7 +11,7 @@ export interface LogElection {
   /** The broker was removed from the cluster, so no election waits for it. */
   readonly isRemoved: (nodeId: number) => boolean
   /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
   /** This replica could not serve as the leader, so it wins only if no other one is known to be complete. */
   readonly avoided?: number | undefined
@@ -96,13 +96,16 @@ function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: P
 }
 
 /** After a leader has yielded: another replica that is known to be complete, by the rules of `findComplete`. */
-function findSuccessor(candidates: readonly Candidate[], { avoided, mayForget }: LogElection): Candidate | undefined {
+function findSuccessor(
+  candidates: readonly Candidate[],
+  { avoided, mayLoseUnflushed }: LogElection
+): Candidate | undefined {
   if (avoided === undefined) return undefined
   const isVerified = ({ condition }: Candidate): boolean => condition === 'verified'
   const intact = candidates.filter(each => each.isEligible && isIntact(each))
   const others = intact.filter(({ nodeId }) => nodeId !== avoided)
   if (others.some(isVerified)) return others.find(isVerified)
-  if (others.length > 1 && !mayForget) return furthestOf(others)[0]
+  if (others.length > 1 && !mayLoseUnflushed) return furthestOf(others)[0]
   return intact.some(isVerified) ? furthestOf(intact).find(each => others.includes(each)) : undefined
 }
 
@@ -123,7 +126,7 @@ function findComplete(
   if (best === undefined) return undefined
   if (intact.some(({ condition }) => condition === 'verified')) return best
   mark('no eligible log is verified')
-  const needed = Math.max(2, election.mayForget ? (partition.eligible?.length ?? 0) : 0)
+  const needed = Math.max(2, election.mayLoseUnflushed ? (partition.eligible?.length ?? 0) : 0)
   if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')

@@ -2,8 +2,8 @@
 
 import type { MetadataRecord } from '../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../security/quota/quota-table.ts'
-import { NO_ERROR, refuse } from './command-queue.ts'
-import type { Commands, Refusal } from './controller.ts'
+import { apiError, NO_ERROR } from './command-queue.ts'
+import type { ApiError, Commands } from './controller.ts'
 
 /** One component of a quota entity. A null name is the default entity. */
 export interface EntityPart {
@@ -21,16 +21,16 @@ export function alterQuotas(
   controller: Commands,
   alterations: readonly QuotaAlteration[],
   validateOnly: boolean
-): Promise<Refusal[]> {
+): Promise<ApiError[]> {
   return controller.execute(
     'alter_quotas',
     () => {
       const records: MetadataRecord[] = []
-      const results = alterations.map((alteration): Refusal => {
+      const results = alterations.map((alteration): ApiError => {
         const entity = entityOf(alteration.entity)
-        if (typeof entity === 'string') return refuse('INVALID_REQUEST', entity)
+        if (typeof entity === 'string') return apiError('INVALID_REQUEST', entity)
         const problem = alteration.ops.map(problemOf).find(each => each !== null)
-        if (problem !== undefined) return refuse('INVALID_REQUEST', problem)
+        if (problem !== undefined) return apiError('INVALID_REQUEST', problem)
         for (const { key, value, remove } of alteration.ops) {
           records.push({ type: 'quota', entity, key: key as QuotaKey, limit: remove ? null : value })
         }
@@ -38,7 +38,7 @@ export function alterQuotas(
       })
       return { records: validateOnly ? [] : records, respond: () => results }
     },
-    refusal => alterations.map(() => refusal)
+    rejection => alterations.map(() => rejection)
   )
 }
 

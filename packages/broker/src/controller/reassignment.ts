@@ -24,7 +24,7 @@ export function reassign(
 
 /** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
 export function cancelReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage | ErrorName {
-  if (!isMoving(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
+  if (!isReassigning(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
   const removesComplete = completeReplicas(partition).some(nodeId => !replicas.includes(nodeId))
   const isTooFew = inSyncAmong(replicas, partition, context) < effectiveMinInSync(context.minInSync, { replicas })
@@ -38,7 +38,7 @@ export function cancelReassignment(partition: PartitionImage, context: ElectionC
  * never traded for one that is down.
  */
 export function finishReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage {
-  if (!isMoving(partition)) return partition
+  if (!isReassigning(partition)) return partition
   const { replicas, isr, adding = [], removing = [] } = partition
   const target = replicas.filter(nodeId => !removing.includes(nodeId))
   if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
@@ -64,7 +64,7 @@ export function fenceRemovedReplicas(before: PartitionImage, after: PartitionIma
   return { ...after, leaderEpoch, ...logStart }
 }
 
-export function isMoving({ adding = [], removing = [] }: PartitionImage): boolean {
+export function isReassigning({ adding = [], removing = [] }: PartitionImage): boolean {
   return adding.length + removing.length > 0
 }
 

@@ -7,7 +7,7 @@ import {
   type RemoteLogRecord,
   type RemoteSegment
 } from '../metadata/remote-table.ts'
-import type { Refusal } from './command-queue.ts'
+import type { ApiError } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
 type Controller = Pick<Commands, 'image' | 'execute'>
@@ -25,12 +25,12 @@ export type RemoteChange = { readonly topicId: string; readonly index: number; r
 
 /**
  * Commits the changes of partition leaders, at most one per partition. Returns an error name for each; INVALID_REQUEST
- * means that it no longer fits the remote log. After a Refusal the changes may or may not have been committed.
+ * means that it no longer fits the remote log. After an ApiError the changes may or may not have been committed.
  */
 export function changeRemoteLogs(
   controller: Controller,
   changes: readonly RemoteChange[]
-): Promise<readonly ErrorName[] | Refusal> {
+): Promise<readonly ErrorName[] | ApiError> {
   const decide = () => {
     const records = new Map<string, RemoteLogRecord>()
     const results = changes.map((change): ErrorName => {
@@ -42,7 +42,7 @@ export function changeRemoteLogs(
     })
     return { records: [...records.values()], respond: () => results }
   }
-  return controller.execute<readonly ErrorName[] | Refusal>('change_remote_logs', decide, refusal => refusal)
+  return controller.execute<readonly ErrorName[] | ApiError>('change_remote_logs', decide, rejection => rejection)
 }
 
 /** Whether any segment's object is in the cluster's own store. */
@@ -56,32 +56,32 @@ export function claimStore(
   controller: Controller,
   storeId: string,
   previousId: string | null
-): Promise<Refusal | null> {
+): Promise<ApiError | null> {
   const { image } = controller
   const decide = () => {
     const isFree = (image.remote.store?.storeId ?? null) === previousId && !hasOwnSegments(image)
     return { records: isFree ? [{ type: 'remote-store', storeId } as const] : [], respond: () => null }
   }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 
 /** Records in the metadata that the store `storeId` has a complete backup (a cut) as of `lastCutMs`. */
-export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
+export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
   const decide = () => {
     const isCurrent = controller.image.remote.store?.storeId === storeId
     return { records: isCurrent ? [{ type: 'remote-store', storeId, lastCutMs } as const] : [], respond: () => null }
   }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 
 /** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
-export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
+export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
   const decide = () => {
     const { store } = controller.image.remote
     const record = { type: 'remote-store', storeId, lastCutMs, isCutExpired: true } as const
     return { records: store?.storeId === storeId && store.lastCutMs === lastCutMs ? [record] : [], respond: () => null }
   }
-  return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
+  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 
 function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {

@@ -2,7 +2,7 @@
 
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { ClusterCommands, Reassignment } from './cluster-commands.ts'
-import { isMoving } from './reassignment.ts'
+import { isReassigning } from './reassignment.ts'
 import { type HeldPartition, planReplicas } from './replica-plan.ts'
 
 export interface ReplicaGrowthOptions {
@@ -26,7 +26,8 @@ export class ReplicaGrowth {
     const moves: Reassignment[] = []
     for (const [name, replicationFactor] of wanted()) {
       const topic = image.topicByName(name)
-      const short = topic?.partitions.filter(each => !isMoving(each) && each.replicas.length < replicationFactor) ?? []
+      const short =
+        topic?.partitions.filter(each => !isReassigning(each) && each.replicas.length < replicationFactor) ?? []
       if (topic === undefined || this.#isShrunk(topic) || short.length === 0) continue
       const indexes = new Set(short.map(({ index }) => index))
       const plan = planReplicas({

@@ -7,8 +7,8 @@ import {
   type ScramCredential,
   type ScramMechanism
 } from '../security/sasl/scram-credential.ts'
-import { refuse } from './command-queue.ts'
-import type { Commands, Refusal } from './controller.ts'
+import { apiError } from './command-queue.ts'
+import type { ApiError, Commands } from './controller.ts'
 
 export interface ScramChange {
   readonly user: string
@@ -22,37 +22,37 @@ export interface ScramChange {
 export function alterScramUsers(
   controller: Commands,
   changes: readonly ScramChange[]
-): Promise<ReadonlyMap<string, Refusal>> {
+): Promise<ReadonlyMap<string, ApiError>> {
   return controller.execute(
     'alter_scram_users',
     () => {
-      const results = new Map<string, Refusal>()
+      const results = new Map<string, ApiError>()
       const seen = new Set<string>()
       for (const change of changes) {
         const { user, mechanism } = change
         const key = `${mechanism} ${user}`
-        const refusal = seen.has(key)
-          ? refuse('DUPLICATE_RESOURCE', 'the request has more than one change for this user and mechanism')
+        const rejection = seen.has(key)
+          ? apiError('DUPLICATE_RESOURCE', 'the request has more than one change for this user and mechanism')
           : problemOf(controller, change)
         seen.add(key)
-        if (refusal !== null && !results.has(user)) results.set(user, refusal)
+        if (rejection !== null && !results.has(user)) results.set(user, rejection)
       }
       const records = changes.filter(({ user }) => !results.has(user)).map(recordOf)
       return { records, respond: () => results }
     },
-    refusal => new Map(changes.map(({ user }) => [user, refusal]))
+    rejection => new Map(changes.map(({ user }) => [user, rejection]))
   )
 }
 
-function problemOf({ image }: Commands, { user, mechanism, credential }: ScramChange): Refusal | null {
-  if (user === '') return refuse('UNACCEPTABLE_CREDENTIAL', 'a SCRAM credential needs a username')
-  if (mechanism === null) return refuse('UNSUPPORTED_SASL_MECHANISM', 'use SCRAM-SHA-256 or SCRAM-SHA-512')
+function problemOf({ image }: Commands, { user, mechanism, credential }: ScramChange): ApiError | null {
+  if (user === '') return apiError('UNACCEPTABLE_CREDENTIAL', 'a SCRAM credential needs a username')
+  if (mechanism === null) return apiError('UNSUPPORTED_SASL_MECHANISM', 'use SCRAM-SHA-256 or SCRAM-SHA-512')
   if (credential === null) {
     const exists = image.scramUsers.find(user, mechanism) !== undefined
-    return exists ? null : refuse('RESOURCE_NOT_FOUND', `the user has no ${mechanism} credential`)
+    return exists ? null : apiError('RESOURCE_NOT_FOUND', `the user has no ${mechanism} credential`)
   }
   if (credential.iterations >= ITERATIONS_MIN && credential.iterations <= ITERATIONS_MAX) return null
-  return refuse('UNACCEPTABLE_CREDENTIAL', `the iteration count must be from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
+  return apiError('UNACCEPTABLE_CREDENTIAL', `the iteration count must be from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
 }
 
 function recordOf({ user, mechanism, credential }: ScramChange): MetadataRecord {

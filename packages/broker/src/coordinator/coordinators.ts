@@ -1,7 +1,7 @@
 // Opens a broker's group and transaction coordinators, and notifies both of leadership changes.
 import type { ErrorName } from '@streambus/protocol'
 import { Groups, type GroupsOptions } from './group/groups.ts'
-import type { HostProbe } from './runtime/shard-host.ts'
+import type { ShardProbe } from './runtime/shard-host.ts'
 import type { TransactionProbe } from './transaction/transaction-probe.ts'
 import { Transactions, type TransactionsOptions } from './transaction/transactions.ts'
 
@@ -9,16 +9,16 @@ export interface CoordinatorsOptions
   extends Omit<GroupsOptions, 'probe' | 'hostProbe' | 'partitions'>,
     Omit<TransactionsOptions, 'probe' | 'hostProbe' | 'groups'> {
   readonly groupProbe: GroupsOptions['probe']
-  readonly groupHosts: HostProbe
+  readonly groupHosts: ShardProbe
   readonly transactionProbe: TransactionProbe
-  readonly transactionHosts: HostProbe
+  readonly transactionHosts: ShardProbe
 }
 
 export interface Coordinators {
   readonly groups: Groups
   readonly transactions: Transactions
   /** Loads and unloads shards. Called once the partitions are open, and after every leadership change. */
-  adopt(): void
+  onLeadershipChange(): void
   /**
    * After a time skip: resolves when all state that has expired is removed, and that is committed. Rejects with
    * CoordinatorError while a shard is loading or moving.
@@ -40,9 +40,9 @@ export function openCoordinators(options: CoordinatorsOptions): Coordinators {
   return {
     groups,
     transactions,
-    adopt() {
-      groups.runtime.adopt()
-      transactions.runtime.adopt()
+    onLeadershipChange() {
+      groups.runtime.onLeadershipChange()
+      transactions.runtime.onLeadershipChange()
     },
     async catchUp() {
       await transactions.catchUp()

@@ -13,24 +13,24 @@ import {
   produceApi
 } from '@streambus/protocol'
 import {
-  BatchRefused,
+  DecompressionLimitError,
+  InvalidRecordError,
   isTransactional,
   PREFIX_BYTES,
   RECORDS_START,
-  readLength,
-  UnpacksTooLarge
+  readLength
 } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { ProduceResult } from '../partition-access/local-access.ts'
-import type { NotLed } from '../replica/commit-queue.ts'
+import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Appended, Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
 import { delayLeaderHint, isNotLeaderError } from './current-leaders.ts'
 import { type ErrorFields, errorFields, invalid } from './errors.ts'
-import { type Answer, type HandlerOf, type RequestContext, Unanswered } from './handler.ts'
+import { type HandlerOf, type HandlerResponse, NoResponse, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
 import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
@@ -53,13 +53,13 @@ interface ProduceServices extends Services<'schemas' | 'partitions' | 'probe' | 
 type ProduceHeader = Pick<ProduceRequest, 'acks' | 'timeoutMs' | 'transactionalId'>
 type ProduceContext = Pick<RequestContext, 'apiVersion' | 'access' | 'waitResult' | 'holdBack'> &
   Partial<Pick<RequestContext, 'session'>>
-type Response = Answer<Input<ProduceResponse>>
+type Response = HandlerResponse<Input<ProduceResponse>>
 type TopicResponse = Input<ProduceResponse>['responses'][number]
 type PartitionFields = TopicResponse['partitionResponses'][number]
 type PartitionResponse = { -readonly [Field in keyof PartitionFields]: PartitionFields[Field] }
 type PartitionError = ErrorFields & Pick<PartitionFields, 'recordErrors'>
 /** An append that cannot complete synchronously. It gets a copy of the batch, because the read buffer is reused. */
-type AsyncAppend = (copy: Buffer) => Promise<Appended | NotLed>
+type AsyncAppend = (copy: Buffer) => Promise<Appended | NotLeaderError>
 
 export function produceHandler(services: ProduceServices): HandlerOf<typeof produceApi> {
   return {
@@ -222,7 +222,7 @@ class ProduceCall {
       return leader.appendFromClient(batch, this.#context.apiVersion)
     } catch (error) {
       // 3. The batch is too large to decompress in one event loop turn.
-      if (error instanceof UnpacksTooLarge) return copy => leader.appendLarge(copy, this.#context.apiVersion)
+      if (error instanceof DecompressionLimitError) return copy => leader.appendLarge(copy, this.#context.apiVersion)
       // 4. The error is valid only if this broker is still the leader, which `#appendAsync` confirms.
       if (isProducerStateError(error) && leader.inSync !== null) return () => Promise.reject(error)
       throw error
@@ -251,7 +251,7 @@ class ProduceCall {
   }
 
   /** Appends a batch of any size, after verifying with the coordinator any transaction that it begins. */
-  async #verifyAndAppend(leader: Leadership, batch: Buffer): Promise<Appended | NotLed> {
+  async #verifyAndAppend(leader: Leadership, batch: Buffer): Promise<Appended | NotLeaderError> {
     const { apiVersion } = this.#context
     let admission: number | undefined
     if (beginsTransaction(leader.replica, batch)) {
@@ -263,7 +263,7 @@ class ProduceCall {
     try {
       return leader.appendFromClient(batch, apiVersion, admission)
     } catch (error) {
-      if (!(error instanceof UnpacksTooLarge)) throw error
+      if (!(error instanceof DecompressionLimitError)) throw error
       return leader.appendLarge(batch, apiVersion, admission)
     }
   }
@@ -309,7 +309,7 @@ class ProduceCall {
     const { probe, clock, addCurrentLeaders } = this.#services
     const { session, apiVersion } = this.#context
     probe.produceHandled(this.#acks)
-    if (this.#acks === 0) return new Unanswered({ responses }, this.#hasRejection)
+    if (this.#acks === 0) return new NoResponse({ responses }, this.#hasRejection)
     if (addCurrentLeaders === undefined || session === undefined || apiVersion < LEADER_HINT_SINCE) return { responses }
     if (!responses.some(topic => topic.partitionResponses.some(isNotLeaderError))) return { responses }
     const topics = responses.map(({ name: topic, topicId, partitionResponses: partitions }) => {
@@ -397,14 +397,14 @@ const PRODUCER_STATE_ERRORS: ReadonlySet<string> = new Set([
 
 /** Whether the error depends on the producer's earlier batches, of which a newer leader may have more. */
 function isProducerStateError(error: unknown): boolean {
-  return error instanceof AppendRefused && PRODUCER_STATE_ERRORS.has(error.errorName)
+  return error instanceof AppendError && PRODUCER_STATE_ERRORS.has(error.errorName)
 }
 
 /** Maps what an append has thrown to the partition's error. Rethrows any other error, which is a bug. */
 function appendErrorOf(error: unknown, apiVersion: number): PartitionError {
   if (error instanceof CoordinatorError) return errorFields(produceErrorOf(error.errorName, apiVersion), error.message)
-  if (error instanceof AppendRefused) return errorFields(error.errorName, error.message)
-  if (!(error instanceof BatchRefused)) throw error
+  if (error instanceof AppendError) return errorFields(error.errorName, error.message)
+  if (!(error instanceof InvalidRecordError)) throw error
   const recordErrors = error.recordErrors.map(({ index, message }) => {
     return { batchIndex: index, batchIndexErrorMessage: message }
   })

@@ -1,6 +1,6 @@
 // Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader epoch.
 // v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest pending upload (-6).
-import { resultSoon } from '@streambus/base/scheduling'
+import { slicedResultOrSync } from '@streambus/base/scheduling'
 import {
   Errors,
   type Input,
@@ -15,7 +15,7 @@ import { Leadership, untilAllCommitted } from '../replica/leadership.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../replica/replica.ts'
 import type { Access } from '../security/access.ts'
-import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
+import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
@@ -82,7 +82,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
       const { timeoutMs, replicaId } = request
       const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
       const late = untilAllCommitted(
-        ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isShortOfReplicas),
+        ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
         waitMs
       )
       const respond = (unsynced: ReadonlySet<Leadership>) => {
@@ -97,7 +97,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
           unconfirmed: [],
           downloads: []
         }
-        const response = resultSoon(clock, buildResponse(services, request, lookup), TURN_MS)
+        const response = slicedResultOrSync(clock, buildResponse(services, request, lookup), TURN_MS)
         const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
         return isFinal ? response : completeResponse(response, lookup)
       }
@@ -117,7 +117,7 @@ interface Lookup {
   /** The partitions whose appended records were not committed in time. */
   readonly late: ReadonlySet<Leadership>
   /** Collects the searches by timestamp that found no record: a newer leader may have one. */
-  readonly unconfirmed: Unconfirmed[]
+  readonly unconfirmed: UnconfirmedResponse[]
   /** Each promise adds a partition to the response, once its remote data has arrived. */
   readonly downloads: Promise<void>[]
 }
@@ -170,7 +170,7 @@ function lookUp(
   if (since === undefined || lookup.apiVersion < since) return errorResponse(part, Errors.UNSUPPORTED_VERSION.code)
   const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
   const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && lookup.replicaId === DEBUGGING_REPLICA_ID
-  const source = isForFollower ? partitions.copy(name, part.partitionIndex, part.currentLeaderEpoch) : leader
+  const source = isForFollower ? partitions.followerReader(name, part.partitionIndex, part.currentLeaderEpoch) : leader
   if (typeof source === 'string') return errorResponse(part, Errors[source].code)
   try {
     return partitionResponse(part, source, lookup)
@@ -236,7 +236,7 @@ function find(
     const isKnown = needsRemoteEpochs || remoteRange(replica, offset) === null
     return { offset, timestamp: -1, leaderEpoch: isKnown ? epochAt(replica, offset) : -1 }
   }
-  const endOffset = replica.endFor(isolation)
+  const endOffset = replica.readableEndOffset(isolation)
   if (timestamp === LATEST)
     return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
   if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOT_FOUND

@@ -18,7 +18,7 @@ import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
 import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'
-import type { Answer, HandlerOf, RequestContext } from './handler.ts'
+import type { HandlerOf, HandlerResponse, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
@@ -31,7 +31,7 @@ const IDS_SINCE = 12
 /** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
 const UNSLICED_PARTITIONS_MAX = 2_000
 
-type Response = Answer<Input<MetadataResponse>>
+type Response = HandlerResponse<Input<MetadataResponse>>
 
 interface Call {
   readonly request: MetadataRequest

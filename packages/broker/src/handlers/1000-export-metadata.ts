@@ -2,7 +2,7 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors, type ExportMetadataResponse, exportMetadataApi, type Input } from '@streambus/protocol'
-import { isShownSetting } from '../config/describe.ts'
+import { isLoggableSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -58,7 +58,7 @@ function isExported({ type }: MetadataRecord): boolean {
 function hasSecrets(image: MetadataImage): boolean {
   const isSecret = (record: MetadataRecord): boolean =>
     record.type === 'scram-user' ||
-    (record.type === 'config' && record.resource === 'broker' && !isShownSetting(record.key))
+    (record.type === 'config' && record.resource === 'broker' && !isLoggableSetting(record.key))
   return image.records().some(isSecret)
 }
 

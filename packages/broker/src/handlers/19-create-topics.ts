@@ -11,7 +11,7 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
+import type { ApiError, CreatedTopic, EarlierTopics, NewTopic } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
@@ -50,7 +50,7 @@ export function createTopicsHandler(
         const count = partitionCount === -1 ? services.settings()['num.partitions'] : partitionCount
         return context.mayChange(assignments?.length ?? count, context.apiVersion >= THROTTLED_SINCE)
       }
-      let before: PlannedBefore = { names: [], partitions: 0 }
+      let before: EarlierTopics = { names: [], partitions: 0 }
       const createBatch = async (requests: readonly TopicEntries[]): Promise<TopicResponse[]> => {
         const newTopics = requests.map(entries => {
           const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
@@ -89,7 +89,7 @@ function withoutConfigs({ name, topicId }: TopicResponse, { apiVersion }: Reques
   return { name, topicId, errorCode, errorMessage: null, configs: null, topicConfigErrorCode }
 }
 
-function withCreated({ names, partitions }: PlannedBefore, created: readonly CreatedTopic[]): PlannedBefore {
+function withCreated({ names, partitions }: EarlierTopics, created: readonly CreatedTopic[]): EarlierTopics {
   const topics = created.flatMap(each => ('topic' in each ? [each.topic] : []))
   return {
     names: [...names, ...topics.map(({ name }) => name)],
@@ -108,7 +108,7 @@ function byName(topics: readonly TopicRequest[]): ReadonlyMap<string, TopicEntri
 }
 
 /** Parses the request's entries for one topic name. The controller does the remaining validation. */
-function parseTopic([topic, ...others]: TopicEntries): NewTopic | Refusal {
+function parseTopic([topic, ...others]: TopicEntries): NewTopic | ApiError {
   if (others.length > 0) return invalid(`topic ${topic.name} appears twice in the request`)
   const { name, numPartitions: partitionCount, replicationFactor } = topic
   const assignments = assignmentsOf(topic)
@@ -124,7 +124,7 @@ function parseTopic([topic, ...others]: TopicEntries): NewTopic | Refusal {
 }
 
 /** Replicas by partition; null when the request leaves them to the broker. */
-function assignmentsOf(topic: TopicRequest): (readonly number[])[] | Refusal | null {
+function assignmentsOf(topic: TopicRequest): (readonly number[])[] | ApiError | null {
   const { assignments, numPartitions, replicationFactor } = topic
   if (assignments.length === 0) return null
   if (numPartitions !== -1 || replicationFactor !== -1) {

@@ -3,7 +3,7 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type DeleteTopicsResponse, deleteTopicsApi, Errors, type Input, ZERO_UUID } from '@streambus/protocol'
-import type { Commands, Refusal } from '../controller/controller.ts'
+import type { ApiError, Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { invalid, THROTTLED } from './errors.ts'
@@ -80,7 +80,7 @@ function duplicateIndexes(
   return repeated
 }
 
-function malformed({ name, topicId }: TopicRequest): Refusal | null {
+function malformed({ name, topicId }: TopicRequest): ApiError | null {
   const isNamed = name !== null
   const isIdentified = topicId !== ZERO_UUID
   if (isNamed === isIdentified) return invalid('specify either the topic name or the topic id, not both')
@@ -119,7 +119,7 @@ async function remove(
   return { ...target, errorCode: error.code, errorMessage }
 }
 
-function disabled({ apiVersion }: RequestContext): Refusal {
+function disabled({ apiVersion }: RequestContext): ApiError {
   const error = apiVersion < DISABLED_SINCE ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED
   return {
     errorCode: error.code,

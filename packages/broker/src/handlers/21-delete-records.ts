@@ -1,7 +1,7 @@
 // Handles DeleteRecords v0–2: deletes the records of a partition that lie before a given offset. Moves log starts;
 // offset −1 is the high watermark. Responds when every replica that can be elected has the new log start (KIP-107).
 import { type Clock, DiskError, type DiskWork } from '@streambus/base'
-import { inStep } from '@streambus/base/scheduling'
+import { runInLockstep } from '@streambus/base/scheduling'
 import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
@@ -12,8 +12,8 @@ import {
 } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
-import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
 import type { Handler } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
@@ -25,7 +25,7 @@ type PartitionResponse = Input<DeleteRecordsResponse>['topics'][number]['partiti
 
 export interface DeleteRecordsDependencies {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
   readonly isOnlyCompacted: (topic: string) => boolean
   readonly controller: TrimController
@@ -54,7 +54,7 @@ export function deleteRecordsHandler(
       if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
       const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
       const replicating: Promise<void>[] = []
-      const unconfirmed: Unconfirmed[] = []
+      const unconfirmed: UnconfirmedResponse[] = []
       function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
         const { name, partitions } = topics[topic] as (typeof topics)[number]
         const leader = dependencies.partitions.leader(name, part.partitionIndex)
@@ -78,7 +78,7 @@ export function deleteRecordsHandler(
         topics[topic]?.partitions.push(...requested.partitions.map(unauthorized))
         return []
       })
-      await inStep(clock, deletions)
+      await runInLockstep(clock, deletions)
       await Promise.all([...replicating, confirmLeaders(unconfirmed)])
       return { topics }
     }

@@ -5,7 +5,7 @@ import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, initProducerIdApi } from '@streambus/protocol'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
-import type { ProducerName } from '../coordinator/transaction/transaction.ts'
+import type { ProducerIdAndEpoch } from '../coordinator/transaction/transaction.ts'
 import { transactionErrorOf } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
@@ -35,7 +35,7 @@ export function initProducerIdHandler({ transactions }: Services<'transactions'>
       if (!hasProducerId && (producerId >= 0 || producerEpoch >= 0)) {
         return { errorCode: Errors.INVALID_REQUEST.code, producerEpoch: -1 }
       }
-      const current: ProducerName | null = hasProducerId ? { producerId, producerEpoch } : null
+      const current: ProducerIdAndEpoch | null = hasProducerId ? { producerId, producerEpoch } : null
       try {
         return {
           errorCode: Errors.NONE.code,

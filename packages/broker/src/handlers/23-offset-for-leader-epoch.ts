@@ -11,7 +11,7 @@ import {
 import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Access } from '../security/access.ts'
-import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
+import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -29,7 +29,7 @@ export function offsetForLeaderEpochHandler(
     access: Access,
     topic: string,
     request: PartitionRequest,
-    unconfirmed: Unconfirmed[]
+    unconfirmed: UnconfirmedResponse[]
   ): PartitionResponse => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
@@ -45,7 +45,7 @@ export function offsetForLeaderEpochHandler(
   return {
     api: offsetForLeaderEpochApi,
     handle(request, { access }) {
-      const unconfirmed: Unconfirmed[] = []
+      const unconfirmed: UnconfirmedResponse[] = []
       const downloads: Promise<void>[] = []
       const topics = request.topics.map(({ topic, partitions: parts }) => {
         const partitions = parts.map((part, at): PartitionResponse => {

@@ -11,7 +11,7 @@ import {
   type WriteTxnMarkersResponse,
   writeTxnMarkersApi
 } from '@streambus/protocol'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { HandlerOf } from './handler.ts'
@@ -59,7 +59,7 @@ async function write(
     return 'NONE'
   } catch (error) {
     if (error instanceof DiskError) return 'KAFKA_STORAGE_ERROR'
-    if (error instanceof AppendRefused || error instanceof CoordinatorError) return error.errorName
+    if (error instanceof AppendError || error instanceof CoordinatorError) return error.errorName
     throw error
   }
 }

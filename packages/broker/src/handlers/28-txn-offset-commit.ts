@@ -2,7 +2,7 @@
 // generation, to fence zombie consumers (KIP-447). v5: no AddOffsetsToTxn before it (KIP-890). v6: topic ids instead of
 // names, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND (KIP-1319).
 import { type ErrorName, type TxnOffsetCommitRequest, txnOffsetCommitApi } from '@streambus/protocol'
-import type { Commit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
+import type { PartitionCommit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
@@ -50,7 +50,7 @@ function errorForVersion(error: ErrorName, apiVersion: number): ErrorName {
 async function commitAll(
   { groups, transactions }: TxnOffsetCommitServices,
   request: TxnOffsetCommitRequest,
-  { commits, apiVersion }: { readonly commits: readonly Commit[]; readonly apiVersion: number }
+  { commits, apiVersion }: { readonly commits: readonly PartitionCommit[]; readonly apiVersion: number }
 ): Promise<readonly ErrorName[]> {
   const { transactionalId, groupId, memberId, groupInstanceId: instanceId, producerId, producerEpoch } = request
   const epoch = request.generationIdOrMemberEpoch

@@ -22,14 +22,14 @@ import {
   type Input
 } from '@streambus/protocol'
 import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
-import type { Refusal } from '../controller/controller.ts'
+import type { ApiError } from '../controller/controller.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
 type AclServices = Services<'controller' | 'hasAuthorizer'>
 
-const DISABLED: Refusal = { errorCode: Errors.SECURITY_DISABLED.code, errorMessage: 'No Authorizer is configured.' }
+const DISABLED: ApiError = { errorCode: Errors.SECURITY_DISABLED.code, errorMessage: 'No Authorizer is configured.' }
 
 /** Returns an error if the client is not authorized or ACLs are disabled, and null otherwise. */
 function requestError({ hasAuthorizer }: AclServices, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
@@ -78,7 +78,7 @@ export function deleteAclsHandler(services: AclServices): HandlerOf<typeof delet
   }
 }
 
-function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | Refusal {
+function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | ApiError {
   const filter = ruleFilter({
     resourceType: request.resourceTypeFilter,
     resourceName: request.resourceNameFilter,
@@ -91,7 +91,7 @@ function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | 
   return typeof filter === 'string' ? invalid(filter) : filter
 }
 
-function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | Refusal {
+function ruleOf(creation: CreateAclsRequest['creations'][number]): AclRule | ApiError {
   const resourceType = wordOf(RESOURCE_CODES, creation.resourceType)
   const patternType = wordOf(PATTERN_CODES, creation.resourcePatternType)
   const operation = wordOf(OPERATION_CODES, creation.operation)

@@ -1,6 +1,6 @@
 // Handles AlterConfigs v0–2: replaces all settings of a resource; those not listed return to their defaults.
 import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
-import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
+import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
 import { invalid } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
@@ -16,7 +16,9 @@ export function alterConfigsHandler(services: AlterConfigsServices): HandlerOf<t
   }
 }
 
-function replacementOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal {
+function replacementOf({
+  configs
+}: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {
   const operations = new Map<string, ConfigOperation>()
   for (const { name, value } of configs) {
     if (operations.has(name)) return invalid(`${name} appears twice for one resource`)

@@ -6,7 +6,7 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import { type Commands, PARTITIONS_PER_REQUEST_MAX, type Refusal } from '../controller/controller.ts'
+import { type ApiError, type Commands, PARTITIONS_PER_REQUEST_MAX } from '../controller/controller.ts'
 import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
@@ -26,7 +26,7 @@ export function createPartitionsHandler(
     api: createPartitionsApi,
     async handle({ topics, validateOnly }, context) {
       const errors = validateRequest(controller, topics)
-      const errorOf = ({ name, count }: TopicRequest): Refusal | undefined => {
+      const errorOf = ({ name, count }: TopicRequest): ApiError | undefined => {
         const error =
           errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
         const added = count - (controller.image.topicByName(name)?.partitions.length ?? count)
@@ -48,8 +48,8 @@ export function createPartitionsHandler(
 }
 
 /** Finds the topics that appear twice, or that exceed the request's limit on new partitions. */
-function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): ReadonlyMap<string, Refusal> {
-  const errors = new Map<string, Refusal>()
+function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): ReadonlyMap<string, ApiError> {
+  const errors = new Map<string, ApiError>()
   const seen = new Set<string>()
   let added = 0
   for (const { name, count } of topics) {

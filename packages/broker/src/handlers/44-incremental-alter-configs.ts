@@ -1,6 +1,6 @@
 // Handles IncrementalAlterConfigs v0–1 (KIP-339): changes single settings of a resource and leaves the others alone.
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
-import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
+import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
 import { invalid } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
@@ -21,7 +21,7 @@ export function incrementalAlterConfigsHandler(
   }
 }
 
-function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal {
+function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {
   const operations = new Map<string, ConfigOperation>()
   for (const config of configs) {
     const { name } = config
@@ -33,7 +33,7 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
   return { operations: [...operations.values()], isReplacement: false }
 }
 
-function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | Refusal {
+function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | ApiError {
   const operation = OPERATIONS[configOperation]
   if (operation === undefined) {
     return invalid(`${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`)

@@ -2,7 +2,7 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
-import { isMoving } from '../controller/reassignment.ts'
+import { isReassigning } from '../controller/reassignment.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { standardError } from './errors.ts'
 import type { HandlerOf } from './handler.ts'
@@ -12,7 +12,8 @@ export function listPartitionReassignmentsHandler({
   image
 }: Services<'image'>): HandlerOf<typeof listPartitionReassignmentsApi> {
   const reassignmentsOf = (topic: TopicImage | undefined, isRequested: (index: number) => boolean) => {
-    const partitions = topic?.partitions.filter(partition => isMoving(partition) && isRequested(partition.index)) ?? []
+    const partitions =
+      topic?.partitions.filter(partition => isReassigning(partition) && isRequested(partition.index)) ?? []
     return partitions.length === 0 || topic === undefined
       ? []
       : [{ name: topic.name, partitions: partitions.map(describeReassignment) }]

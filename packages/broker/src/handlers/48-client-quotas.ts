@@ -8,7 +8,7 @@ import {
   describeClientQuotasApi,
   Errors
 } from '@streambus/protocol'
-import type { Refusal } from '../controller/controller.ts'
+import type { ApiError } from '../controller/controller.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
@@ -70,7 +70,7 @@ function partsOf({ user, clientId }: QuotaEntity): EntityPart[] {
   return parts
 }
 
-function problemOf(components: readonly Component[]): Refusal | null {
+function problemOf(components: readonly Component[]): ApiError | null {
   const seen = new Set<string>()
   for (const { entityType, matchType, match } of components) {
     if (seen.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)

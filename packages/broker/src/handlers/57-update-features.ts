@@ -3,7 +3,7 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
-import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
+import type { ApiError, Commands, ConfigAlteration } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
 import type { HandlerOf } from './handler.ts'
@@ -13,7 +13,7 @@ type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
 const UPGRADE = 1
 const DOWNGRADES: ReadonlySet<number> = new Set([2, 3])
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
+const DONE: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
 
@@ -47,7 +47,7 @@ async function update(
   { controller, cluster, versions }: UpdateFeaturesServices,
   updates: readonly Update[],
   validateOnly: boolean
-): Promise<Refusal> {
+): Promise<ApiError> {
   const level = requestedMetadataLevel(updates)
   if (level !== undefined && level !== levelOf(METADATA, versions())) {
     const raised = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
@@ -70,7 +70,7 @@ async function updateTransactions(
   controller: Pick<Commands, 'image' | 'alterAllConfigs'>,
   updates: readonly Update[],
   validateOnly: boolean
-): Promise<Refusal> {
+): Promise<ApiError> {
   const { name: setting } = TRANSACTIONS
   const requested = updates.findLast(({ feature }) => feature === setting)
   if (requested === undefined) return DONE
@@ -86,7 +86,7 @@ async function updateTransactions(
   return outcomes.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
 }
 
-function validateUpdates(updates: readonly Update[], versions: Versions): Refusal | null {
+function validateUpdates(updates: readonly Update[], versions: Versions): ApiError | null {
   const raisedTo = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
   // The other features are checked against the metadata.version that the request leaves.
   const after = { ...versions, protocolVersion: Math.max(versions.protocolVersion, raisedTo) }

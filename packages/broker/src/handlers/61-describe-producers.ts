@@ -1,7 +1,7 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
 // Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
 import { type DescribeProducersResponse, describeProducersApi, Errors, type Input } from '@streambus/protocol'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { HandlerOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
@@ -30,7 +30,7 @@ function denied(partitionIndex: number): PartitionResponse {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 
-function describePartition(partitions: PartitionSet, topic: string, partitionIndex: number): PartitionResponse {
+function describePartition(partitions: ReplicaManager, topic: string, partitionIndex: number): PartitionResponse {
   const leader = partitions.leader(topic, partitionIndex)
   const follower = leader === 'NOT_LEADER_OR_FOLLOWER' ? partitions.find(topic, partitionIndex) : undefined
   const replica = typeof leader === 'string' ? (follower ?? leader) : leader.replica

@@ -1,5 +1,5 @@
 // Changes the settings of each resource in a request, for AlterConfigs and IncrementalAlterConfigs.
-import type { ConfigAlteration, Refusal } from '../controller/controller.ts'
+import type { ApiError, ConfigAlteration } from '../controller/controller.ts'
 import { type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import { type ErrorFields, invalid, invalidConfig, resultFields } from './errors.ts'
 import type { RequestContext } from './handler.ts'
@@ -18,13 +18,13 @@ type AlteredResource = NamedResource & ErrorFields
 export async function alterResources<R extends NamedResource>(
   services: AlterConfigsServices & Pick<RequestContext, 'access'>,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  parse: (request: R) => Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal
+  parse: (request: R) => Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError
 ): Promise<AlteredResource[]> {
   const { controller, nodeId, clock, access } = services
   const resolveOptions = { image: controller.image, nodeId, access, operation: 'ALTER_CONFIGS' } as const
   const repeated = repeatedResources(resources)
   const alterBatch = async (requests: readonly R[]): Promise<AlteredResource[]> => {
-    const alterations = requests.map((request): ConfigAlteration | Refusal => {
+    const alterations = requests.map((request): ConfigAlteration | ApiError => {
       if (repeated.has(resourceKey(request))) return invalid('the resource appears twice in the request')
       const target = resolveResource(request, resolveOptions)
       if ('errorCode' in target) return target
@@ -40,7 +40,7 @@ export async function alterResources<R extends NamedResource>(
     const altered = (await controller.alterAllConfigs(valid)).values()
     return requests.map(({ resourceType, resourceName }, i) => {
       const change = alterations[i] as (typeof alterations)[number]
-      const result = 'errorCode' in change ? change : (altered.next().value as Refusal)
+      const result = 'errorCode' in change ? change : (altered.next().value as ApiError)
       return { resourceType, resourceName, ...resultFields(result) }
     })
   }

@@ -4,7 +4,7 @@ import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
 import { isSettingName, SETTINGS } from '../config/schema.ts'
 import { type Setting, splitList } from '../config/setting.ts'
 import { isTopicSettingName, TOPIC_SETTINGS } from '../config/topic-schema.ts'
-import type { ConfigAlteration, ConfigChanges, ConfigOperation, Refusal } from '../controller/controller.ts'
+import type { ApiError, ConfigAlteration, ConfigChanges, ConfigOperation } from '../controller/controller.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
 import { invalidConfig } from './errors.ts'
@@ -34,7 +34,7 @@ function resultOf(
   operation: ConfigOperation,
   row: DescribedSetting | undefined,
   override: string | undefined
-): string | null | Refusal {
+): string | null | ApiError {
   const { name } = operation
   // Deleting an unknown setting succeeds: tools delete settings of other Kafka versions along with real changes.
   if (operation.do === 'delete') return null

@@ -2,7 +2,7 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { Refusal } from '../controller/controller.ts'
+import type { ApiError } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
@@ -32,7 +32,7 @@ export interface ResolveOptions {
 }
 
 /** The resource that a request means, or why this broker cannot serve it. */
-export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | Refusal {
+export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | ApiError {
   const { resourceType, resourceName: name } = request
   const { image, nodeId } = options
   const denied = authorizationError(request, options)
@@ -65,7 +65,7 @@ const ACL_RESOURCES: ReadonlyMap<number, { readonly type: 'TOPIC' | 'GROUP'; rea
 function authorizationError(
   { resourceType, resourceName }: NamedResource,
   { access, operation }: ResolveOptions
-): Refusal | null {
+): ApiError | null {
   const acl = ACL_RESOURCES.get(resourceType)
   const isAllowed =
     acl === undefined

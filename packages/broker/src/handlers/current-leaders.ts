@@ -75,7 +75,7 @@ export function delayLeaderHint<T extends { readonly nodeEndpoints?: readonly un
 }
 
 /** A partition's response that is valid only if `leader` is still the current leader. */
-export interface Unconfirmed {
+export interface UnconfirmedResponse {
   readonly leader: Leadership
   readonly response: { readonly errorCode: number }
 }
@@ -84,7 +84,7 @@ export interface Unconfirmed {
  * Overwrites the responses of stale leaders with a retriable error and the fields of `cleared`. Costs one request to
  * the controller, however many partitions there are.
  */
-export async function confirmLeaders(responses: readonly Unconfirmed[], cleared: object = {}): Promise<void> {
+export async function confirmLeaders(responses: readonly UnconfirmedResponse[], cleared: object = {}): Promise<void> {
   const replicated = responses.filter(({ leader }) => leader.inSync !== null)
   const isUpToDate = await replicated[0]?.leader.inSync?.isUpToDate()
   for (const { leader, response } of replicated) {

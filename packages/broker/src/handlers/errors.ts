@@ -1,7 +1,7 @@
 // The error codes and messages that several handlers share, and the mapping from internal errors to them.
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { AppendRefused } from '@streambus/storage-log'
-import type { Refusal } from '../controller/controller.ts'
+import { AppendError } from '@streambus/storage-log'
+import type { ApiError } from '../controller/controller.ts'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
@@ -47,7 +47,7 @@ export function transactionErrorOf(
   { supportsProducerFenced }: { readonly supportsProducerFenced: boolean }
 ): ErrorName {
   // No producer id could be allocated. The error is retriable, because a full disk may get free space again.
-  if (error instanceof AppendRefused || error instanceof ProposalRefused) return 'COORDINATOR_NOT_AVAILABLE'
+  if (error instanceof AppendError || error instanceof ProposalRefused) return 'COORDINATOR_NOT_AVAILABLE'
   if (!(error instanceof CoordinatorError)) throw error
   return error.errorName === 'PRODUCER_FENCED' && !supportsProducerFenced ? 'INVALID_PRODUCER_EPOCH' : error.errorName
 }
@@ -58,11 +58,11 @@ export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'):
   return { errorCode: code, errorMessage: error === 'NONE' ? null : message }
 }
 
-export function invalid(errorMessage: string): Refusal {
+export function invalid(errorMessage: string): ApiError {
   return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 
-export function invalidConfig(errorMessage: string): Refusal {
+export function invalidConfig(errorMessage: string): ApiError {
   return { errorCode: Errors.INVALID_CONFIG.code, errorMessage }
 }
 

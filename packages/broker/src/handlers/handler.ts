@@ -36,7 +36,7 @@ export interface RequestContext {
 }
 
 /** The result of a request that gets no response (acks=0). Only metrics, logs and traces see `body`. */
-export class Unanswered<Res> {
+export class NoResponse<Res> {
   readonly body: Res
   /** True if the request failed. Closing the connection is the only way to signal that to the client. */
   readonly closesConnection: boolean
@@ -48,7 +48,7 @@ export class Unanswered<Res> {
 }
 
 /** A large response that its handler has already encoded, in time slices. */
-export class Encoded<Res> {
+export class EncodedResponse<Res> {
   readonly body: Res
   /** The body's bytes. */
   readonly chunks: readonly Buffer[]
@@ -59,7 +59,7 @@ export class Encoded<Res> {
   }
 }
 
-export type Answer<Res> = Res | Unanswered<Res> | Encoded<Res>
+export type HandlerResponse<Res> = Res | NoResponse<Res> | EncodedResponse<Res>
 
 /**
  * The handler of one API. Byte slices inside `request` are valid only until `handle` returns or first awaits: the
@@ -69,7 +69,7 @@ export type Answer<Res> = Res | Unanswered<Res> | Encoded<Res>
 export interface Handler<Req, Res> {
   readonly api: ApiSchema<Req, Res>
   readonly pipelined?: boolean
-  handle(request: Req, context: RequestContext): Answer<Input<Res>> | Promise<Answer<Input<Res>>>
+  handle(request: Req, context: RequestContext): HandlerResponse<Input<Res>> | Promise<HandlerResponse<Input<Res>>>
 }
 
 /** The handler type for an API, as in `HandlerOf<typeof fetchApi>`. */
@@ -79,5 +79,5 @@ export type HandlerOf<Api> = Api extends ApiSchema<infer Req, infer Res> ? Handl
 export interface AnyHandler {
   readonly api: AnyApi
   readonly pipelined?: boolean
-  handle(request: never, context: RequestContext): Answer<object> | Promise<Answer<object>>
+  handle(request: never, context: RequestContext): HandlerResponse<object> | Promise<HandlerResponse<object>>
 }

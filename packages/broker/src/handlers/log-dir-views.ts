@@ -4,7 +4,7 @@ import type { DiskSpace } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ReplicaMover } from '../replica/replica-mover.ts'
 import type { DirectorySwitch } from '../replica/switch-directory.ts'
 import type { LogDirPartition, LogDirView } from './services.ts'
@@ -13,7 +13,7 @@ import type { LogDirPartition, LogDirView } from './services.ts'
 export function logDirViews(
   directories: readonly LogDirectory[],
   views: readonly { readonly path: string; readonly error: string | null; readonly space: DiskSpace | null }[],
-  { partitions, mover }: { readonly partitions: PartitionSet; readonly mover: Pick<ReplicaMover, 'futuresIn'> }
+  { partitions, mover }: { readonly partitions: ReplicaManager; readonly mover: Pick<ReplicaMover, 'futuresIn'> }
 ): readonly LogDirView[] {
   return views.map(({ path, error, space }, index) => {
     const directory = directories[index]

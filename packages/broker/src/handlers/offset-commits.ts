@@ -6,7 +6,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse
 } from '@streambus/protocol'
-import type { Commit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
+import type { PartitionCommit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { RequestContext } from './handler.ts'
 
@@ -15,7 +15,7 @@ type TopicResponse = Input<OffsetCommitResponse>['topics'][number]
 
 export interface ParsedCommits {
   /** Commits for the partitions that exist and that the client may read. */
-  readonly commits: readonly Commit[]
+  readonly commits: readonly PartitionCommit[]
   /** The response's topics, in which all other partitions already have their errors. */
   readonly topics: readonly TopicResponse[]
   /** Writes the result of each of `commits` into `topics`. */
@@ -31,7 +31,7 @@ export interface ParseOptions extends Pick<RequestContext, 'access'> {
 }
 
 export function parseCommits(requested: readonly TopicRequest[], options: ParseOptions): ParsedCommits {
-  const commits: Commit[] = []
+  const commits: PartitionCommit[] = []
   const pending: { partitionIndex: number; errorCode: number }[] = []
   const topics = requested.map(({ name, topicId, partitions }): TopicResponse => {
     const topic = options.requestError ?? resolveTopic({ name, topicId }, options)
@@ -65,7 +65,10 @@ function resolveTopic(
   return topic ?? 'UNKNOWN_TOPIC_OR_PARTITION'
 }
 
-function commitOf({ name: topic, id: topicId }: TopicImage, partition: TopicRequest['partitions'][number]): Commit {
+function commitOf(
+  { name: topic, id: topicId }: TopicImage,
+  partition: TopicRequest['partitions'][number]
+): PartitionCommit {
   return {
     topic,
     topicId,

@@ -12,10 +12,10 @@ import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { PartitionReader } from '../partition-access/partition-access.ts'
-import type { ParkedFetches } from '../replica/fetch-watchers.ts'
+import type { DelayedFetches } from '../replica/fetch-watchers.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { PartitionProbe } from '../replica/partition-probe.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ReplicaMover } from '../replica/replica-mover.ts'
 import type { SharePartitions } from '../share/share-partitions.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
@@ -48,7 +48,7 @@ export interface HandlerServices {
   readonly isUpToDate?: () => Promise<boolean>
   readonly addCurrentLeaders?: AddCurrentLeaders
 
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly reader: Pick<PartitionReader, 'offsets'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
@@ -59,7 +59,7 @@ export interface HandlerServices {
   readonly logDirs: () => readonly LogDirView[]
   readonly mover: Pick<ReplicaMover, 'move' | 'sync'>
 
-  readonly parked: ParkedFetches
+  readonly parked: DelayedFetches
   readonly fetchSessions?: FetchSessions
   readonly followers?: FollowerFetches
   /** The preferred read replica for a consumer in `rack`, or −1 for this broker (KIP-392). */
@@ -73,9 +73,9 @@ export interface HandlerServices {
 
 /** Validates the records of topics that require a schema. */
 export interface SchemaChecks {
-  /** Throws BatchRefused. Returns false if it cannot finish synchronously; the caller then uses `checkLater`. */
+  /** Throws InvalidRecordError. Returns false if it cannot finish synchronously; the caller then uses `checkLater`. */
   checkNow(topic: string, rules: SchemaRules, batch: Buffer): boolean
-  /** Rejects with BatchRefused. `batch` must not change until the promise settles. */
+  /** Rejects with InvalidRecordError. `batch` must not change until the promise settles. */
   checkLater(topic: string, rules: SchemaRules, batch: Buffer): Promise<void>
 }
 

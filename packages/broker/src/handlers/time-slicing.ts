@@ -1,8 +1,8 @@
 // Processes many items of one request in short slices, so that other connections are served in between.
 import type { Clock } from '@streambus/base'
-import { runSliced, slicedResult, turnKeeper } from '@streambus/base/scheduling'
+import { runSliced, slicedResult, timeSlicer } from '@streambus/base/scheduling'
 import { encodeResponseBody, type Input, type MessageCodec } from '@streambus/protocol'
-import { Encoded } from './handler.ts'
+import { EncodedResponse } from './handler.ts'
 
 /** Time budget per event loop turn. */
 export const TURN_MS = 5
@@ -14,7 +14,7 @@ export async function mapSequentially<T, R>(
   action: (item: T) => R | Promise<R>
 ): Promise<R[]> {
   const results: R[] = []
-  const pause = turnKeeper(clock, TURN_MS)
+  const pause = timeSlicer(clock, TURN_MS)
   for (const item of items) {
     const result = action(item)
     results.push(result instanceof Promise ? await result : result)
@@ -53,8 +53,8 @@ export async function encodeSliced<Res>(
   { response }: { readonly response: MessageCodec<Res> },
   version: number,
   body: Input<Res>
-): Promise<Encoded<Input<Res>>> {
-  return new Encoded(body, await slicedResult(clock, encodeResponseBody(response, version, body), TURN_MS))
+): Promise<EncodedResponse<Input<Res>>> {
+  return new EncodedResponse(body, await slicedResult(clock, encodeResponseBody(response, version, body), TURN_MS))
 }
 
 export function* batchesOf<T>(items: readonly T[], size: number): Generator<readonly T[], void> {

@@ -1,17 +1,17 @@
 // Adds the partitions of a produce request to its transaction at the coordinator.
 import { isTransactional, readBaseSequence, readProducerEpoch, readProducerId } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
-import type { ProducerName } from '../coordinator/transaction/transaction.ts'
-import type { TransactionStarts } from '../coordinator/transaction/transaction-router.ts'
+import { AppendError } from '@streambus/storage-log'
+import type { ProducerIdAndEpoch } from '../coordinator/transaction/transaction.ts'
+import type { TransactionRouter } from '../coordinator/transaction/transaction-router.ts'
 import type { Replica } from '../replica/replica.ts'
 
 /** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */
 const IMPLICIT_SINCE = 12
 
-export type TransactionVerifier = Pick<TransactionStarts, 'verify' | 'addPartitions'>
+export type TransactionVerifier = Pick<TransactionRouter, 'verify' | 'addPartitions'>
 
 /** Partitions that one producer adds in the same turn of the event loop. */
-interface PartitionBatch extends ProducerName {
+interface PartitionBatch extends ProducerIdAndEpoch {
   readonly partitions: Map<string, Set<number>>
   readonly added: Promise<void>
 }
@@ -60,7 +60,7 @@ export class TransactionStart {
 
   /**
    * Verifies or adds the partition at the coordinator, so that it will get the transaction's marker. Resolves with the
-   * admission for `batch`. Rejects with CoordinatorError or AppendRefused.
+   * admission for `batch`. Rejects with CoordinatorError or AppendError.
    */
   admit(replica: Replica, batch: Buffer): Promise<number> {
     const producerId = readProducerId(batch, 0)
@@ -82,15 +82,15 @@ export class TransactionStart {
     } else if (producer.producerEpoch < knownEpoch) {
       // The transaction was ended without its producer. Only this error lets clients abort and continue.
       const message = `epoch ${producer.producerEpoch} is older than ${knownEpoch}: the transaction has ended`
-      throw new AppendRefused('INVALID_PRODUCER_EPOCH', message)
+      throw new AppendError('INVALID_PRODUCER_EPOCH', message)
     } else {
       const message = `the first batch of a transaction must have sequence 0, not ${baseSequence}`
-      throw new AppendRefused('OUT_OF_ORDER_SEQUENCE_NUMBER', message)
+      throw new AppendError('OUT_OF_ORDER_SEQUENCE_NUMBER', message)
     }
   }
 
   /** Batches the partitions of one request, so that the coordinator writes a single record for them. */
-  #addPartition(producer: ProducerName, topic: string, index: number): Promise<void> {
+  #addPartition(producer: ProducerIdAndEpoch, topic: string, index: number): Promise<void> {
     const { producerId, producerEpoch } = producer
     const current = this.#pending
     const isSame = current?.producerId === producerId && current.producerEpoch === producerEpoch
@@ -100,7 +100,7 @@ export class TransactionStart {
     return pending.added
   }
 
-  #startBatch(producer: ProducerName): PartitionBatch {
+  #startBatch(producer: ProducerIdAndEpoch): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
     // Deferred by a microtask, so that the request's other partitions can join the batch.
     const added = Promise.resolve().then(() => {

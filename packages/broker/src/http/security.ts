@@ -136,10 +136,10 @@ export async function httpsOf(listener: string, options: HttpsOptions): Promise<
     if (current !== applied) certificate.reload()
     applied = current
     if (hasDynamicTls() && certificate.isProvisional) {
-      callbacks.refused('the dynamic TLS settings are unusable, and the static ones could admit other clients')
+      callbacks.rejected('the dynamic TLS settings are unusable, and the static ones could admit other clients')
       return accepted.destroy()
     }
-    const socket = certificate.door.openStream(accepted, callbacks)
+    const socket = certificate.acceptor.openStream(accepted, callbacks)
     if (image() === null) provisional.add(socket)
     return socket
   }

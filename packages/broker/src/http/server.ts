@@ -1,7 +1,7 @@
 // The HTTP server of the admin port, with its limits, metrics and error handling.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import type { Subject } from '@streambus/admin/acl'
+import type { RequestOrigin } from '@streambus/admin/acl'
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { AssertionError, type Prng } from '@streambus/base'
 import type { Counter } from '@streambus/metrics'
@@ -57,7 +57,7 @@ export interface AdminServerOptions extends Telemetry {
   /** Default: no login is required. */
   readonly users?: AdminUsers | null
   /** Default: there is no authorizer. */
-  readonly accessOf?: ((caller: Subject) => HttpAccess) | null
+  readonly accessOf?: ((caller: RequestOrigin) => HttpAccess) | null
   /** Whether a path is exempt from ACLs, for probes and Prometheus. Default: no path is. */
   readonly isOpen?: (path: string) => boolean
   /** Default: plaintext HTTP. */

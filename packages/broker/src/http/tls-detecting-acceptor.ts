@@ -6,7 +6,7 @@ import type { HandshakeListener } from '../net/acceptor.ts'
 
 /** Performs the server side of a TLS handshake. */
 export interface TlsHandshaker {
-  openStream(accepted: Socket, callbacks: Pick<HandshakeListener, 'entered' | 'refused'>): Socket
+  openStream(accepted: Socket, callbacks: Pick<HandshakeListener, 'accepted' | 'rejected'>): Socket
 }
 
 export interface TlsDetectingAcceptorOptions {
@@ -73,13 +73,13 @@ export class TlsDetectingAcceptor {
   #handshake(accepted: Socket, stopWaiting: () => void): void {
     const { handshaker, onSecure, onHandshakeFailed } = this.#options
     const socket = handshaker.openStream(accepted, {
-      entered: principal => {
+      accepted: principal => {
         if (principal !== null) this.#principals.set(socket, principal)
         stopWaiting()
         onSecure(accepted, socket)
         this.#serve(socket)
       },
-      refused: reason => {
+      rejected: reason => {
         onHandshakeFailed(accepted, reason)
         // Otherwise the rejected client would wait until `limitMs`.
         accepted.destroy()

@@ -5,20 +5,20 @@ import type { MetadataImage, TopicImage } from './image.ts'
 
 // The subsystems are declared by their shape, because they are in layers above the metadata.
 interface LocalReplicas<Assignment> {
-  readonly lateSyncs: PendingSyncs
+  readonly recoverySyncs: PendingSyncs
   onReopened: (() => void) | null
   applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
-  straySteps(image: MetadataImage): Iterable<void>
-  follow(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
+  cleanUpDirectories(image: MetadataImage): Iterable<void>
+  applyDelta(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
   takeAssignments(): readonly Assignment[]
 }
 
 interface PendingSyncs {
-  over(): Promise<void> | null
+  whenDurable(): Promise<void> | null
 }
 
 interface LocalCoordinators {
-  adopt(): void
+  onLeadershipChange(): void
 }
 
 export interface MetadataPublisherOptions<Assignment> {
@@ -58,8 +58,8 @@ export class MetadataPublisher<Assignment = unknown> {
     this.#opened = [...image.topics()]
     const names = this.#opened.map(({ name }) => name)
     await runSliced(clock, cancellable(checkCancelled, partitions.applySteps(image, names)))
-    await runSliced(clock, cancellable(checkCancelled, partitions.straySteps(image)))
-    await partitions.lateSyncs.over()
+    await runSliced(clock, cancellable(checkCancelled, partitions.cleanUpDirectories(image)))
+    await partitions.recoverySyncs.whenDurable()
     await controller.assignDirectories(nodeId, partitions.takeAssignments())
   }
 
@@ -68,7 +68,7 @@ export class MetadataPublisher<Assignment = unknown> {
     const { image } = controller
     this.#events = events
     const onApplied = (): void => {
-      coordinators.adopt()
+      coordinators.onLeadershipChange()
       // Awaiting this would deadlock: the controller responds only after the current change has been applied.
       void controller.assignDirectories(nodeId, partitions.takeAssignments())
     }
@@ -76,7 +76,7 @@ export class MetadataPublisher<Assignment = unknown> {
     controller.onImage(changed => {
       applySettings()
       events.changed(changed)
-      const applied = partitions.follow(image, changed)
+      const applied = partitions.applyDelta(image, changed)
       if (applied === null) onApplied()
       return applied?.then(onApplied) ?? null
     }, this.#opened)

@@ -5,12 +5,12 @@ import type { ReadInto } from '@streambus/base'
 /** Receives the result of the handshake. It is not called if the connection closes first. */
 export interface HandshakeListener {
   /** `principal` comes from the client certificate, and is null without one. */
-  entered(principal: string | null): void
-  refused(reason: string): void
+  accepted(principal: string | null): void
+  rejected(reason: string): void
 }
 
 /** The step between accepting a socket and its first request, such as a TLS handshake. */
-export interface Door {
+export interface Acceptor {
   /** Takes over the accepted socket. What the peer sends is decrypted; what is written to the result is encrypted. */
   open(accepted: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket
 }
@@ -45,7 +45,7 @@ export function takeHandle(accepted: net.Socket): object | null {
 }
 
 /** Adopts connections that another port has accepted and already read from. Their further input is copied. */
-export const givenDoor: Door = {
+export const handoffAcceptor: Acceptor = {
   open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
     socket.on('data', (chunk: Buffer) => {
       for (let at = 0; at < chunk.length; ) {
@@ -56,7 +56,7 @@ export const givenDoor: Door = {
         if (!read.callback(count)) socket.pause()
       }
     })
-    listener.entered(null)
+    listener.accepted(null)
     return socket
   }
 }

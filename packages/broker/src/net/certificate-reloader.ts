@@ -25,7 +25,7 @@ export interface CertificateReloaderOptions {
 }
 
 export class CertificateReloader {
-  readonly door: TlsAcceptor
+  readonly acceptor: TlsAcceptor
   readonly #listener: string
   readonly #options: CertificateReloaderOptions
   readonly #tls: ListenerTls
@@ -44,7 +44,7 @@ export class CertificateReloader {
     this.#probe = options.probe
     this.#state = this.#initialState()
     this.#isProvisional = options.image() === null
-    this.door = tls.createAcceptor(this.#state, this.#probe)
+    this.acceptor = tls.createAcceptor(this.#state, this.#probe)
     this.#probe.certificates(this.#state.expiries)
     this.#scheduleReload()
   }
@@ -70,7 +70,7 @@ export class CertificateReloader {
       const isFirst = this.#isProvisional && hasTlsSettings(layers)
       const state = isFirst ? this.#initialState() : this.#tls.read(this.#settings(layers))
       const isChanged = state.fingerprint !== this.#state.fingerprint
-      if (isChanged) this.#tls.update(this.door, state)
+      if (isChanged) this.#tls.update(this.acceptor, state)
       if (image() !== null) this.#isProvisional = false
       if (!isChanged) return
       this.#state = state

@@ -2,12 +2,12 @@
 import type net from 'node:net'
 import type { MessagePart } from '@streambus/protocol'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import type { Turns } from './turns.ts'
+import type { ConnectionScheduler } from './turns.ts'
 
 export interface ChunkWriterOptions {
   readonly socket: net.Socket
   readonly parts: readonly MessagePart[]
-  readonly turns: Turns
+  readonly turns: ConnectionScheduler
   readonly clock: RequestClock
   /** Called after each chunk, with the duration of its write. */
   readonly onChunkWritten: (tookMs: number) => void
@@ -77,7 +77,7 @@ export class ChunkWriter {
     if (error) this.#isClosed = true
     if (this.#isClosed) return onEnd(error ?? null)
     if (completedPart !== null && !Buffer.isBuffer(completedPart)) completedPart.release()
-    const nowMs = clock.arrive()
+    const nowMs = clock.refresh()
     onChunkWritten(nowMs - this.#writtenMs)
     // The response memory limit may just have evicted this connection.
     if (this.#isClosed) return
@@ -87,7 +87,7 @@ export class ChunkWriter {
     } else if (nowMs - this.#sliceBeganMs < turns.sliceMs) this.resume()
     else
       turns.next(() => {
-        this.#sliceBeganMs = clock.arrive()
+        this.#sliceBeganMs = clock.refresh()
         this.resume()
       })
   }

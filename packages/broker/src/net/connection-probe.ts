@@ -1,12 +1,12 @@
 // Interfaces through which listeners report traffic, errors, TLS handshakes and certificates to the metrics.
-import type { NetworkErrorReason, OrderlyEnd } from './pipeline/exchange.ts'
+import type { NetworkErrorReason, NormalCloseReason } from './pipeline/exchange.ts'
 
 export type RejectReason = 'connections-max' | 'connections-per-ip' | 'memory' | 'descriptors'
 
 /** What the network layer reports. Called per socket event, never per record. */
 export interface ConnectionProbe {
   opened(): void
-  closed(reason: NetworkErrorReason | OrderlyEnd): void
+  closed(reason: NetworkErrorReason | NormalCloseReason): void
   rejected(reason: RejectReason): void
   bytesIn(count: number): void
   /** Bytes of responses that were completely written to the socket. */

@@ -2,21 +2,21 @@
 import type net from 'node:net'
 import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
 import type { Session } from '../security/session.ts'
-import { adopt, type Door } from './acceptor.ts'
+import { type Acceptor, adopt } from './acceptor.ts'
 import type { ConnectionProbe } from './connection-probe.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { Outbox, type OutboxOwner } from './outbox.ts'
-import type { Execute, NetworkErrorReason, OrderlyEnd, RequestIdentity } from './pipeline/exchange.ts'
+import type { ExecuteRequest, NetworkErrorReason, NormalCloseReason, RequestIdentity } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import type { ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { Turns } from './turns.ts'
+import type { ConnectionScheduler } from './turns.ts'
 
 /** The `detail` of a connection that the client closed. */
 export const CLOSED_BY_PEER = 'closed by the peer'
 
 export interface ConnectionEnd {
-  readonly reason: NetworkErrorReason | OrderlyEnd
+  readonly reason: NetworkErrorReason | NormalCloseReason
   readonly detail: string
   /** The request that caused the close, if any. */
   readonly request: RequestIdentity | null
@@ -24,16 +24,16 @@ export interface ConnectionEnd {
 
 /** What a listener passes to all of its connections. */
 export interface SharedConnectionOptions {
-  readonly execute: Execute
+  readonly execute: ExecuteRequest
   /** Null for a plaintext listener, whose clients may send requests immediately. */
-  readonly door: Door | null
+  readonly acceptor: Acceptor | null
   readonly probe: ConnectionProbe
   readonly pool: BufferPool
   /** The memory budget for requests. */
   readonly budget: MemoryBudget
-  readonly answerBudget: ResponseMemoryLimit
+  readonly responseMemory: ResponseMemoryLimit
   /** Shared by all listeners of the process. */
-  readonly turns: Turns
+  readonly turns: ConnectionScheduler
 }
 
 export interface ConnectionOptions extends SharedConnectionOptions {
@@ -73,7 +73,7 @@ export class Connection implements OutboxOwner {
   /** Takes over the accepted socket's handle, so that reads go into our own buffers instead of a fresh 64 KiB each. */
   constructor(accepted: net.Socket, options: ConnectionOptions) {
     this.#options = options
-    this.#lastActivityMs = options.clock.arrive()
+    this.#lastActivityMs = options.clock.refresh()
     const { authentication = null } = options.session
     this.#reader = new FrameReader({
       // An unauthenticated client may send only small requests.
@@ -88,7 +88,7 @@ export class Connection implements OutboxOwner {
     this.#outbox = new Outbox({
       socket: this.#socket,
       owner: this,
-      budget: options.answerBudget,
+      budget: options.responseMemory,
       turns: options.turns,
       clock: options.clock,
       bytesOut: count => options.probe.bytesOut(count)
@@ -166,7 +166,7 @@ export class Connection implements OutboxOwner {
     this.#throttle?.cancel()
     this.#throttle = this.#options.after(durationMs, () => {
       this.#throttle = null
-      this.#sliceBeganMs = this.#options.clock.arrive()
+      this.#sliceBeganMs = this.#options.clock.refresh()
       this.#resumeReading()
     })
   }
@@ -188,7 +188,7 @@ export class Connection implements OutboxOwner {
     this.#endIfDone()
   }
 
-  close(reason: NetworkErrorReason | OrderlyEnd, detail: string, request: RequestIdentity | null = null): void {
+  close(reason: NetworkErrorReason | NormalCloseReason, detail: string, request: RequestIdentity | null = null): void {
     if (this.#isClosed) return
     this.#isClosed = true
     if (!isNormalClose(reason)) this.#options.probe.networkError(reason)
@@ -203,19 +203,19 @@ export class Connection implements OutboxOwner {
   #openSocket(accepted: net.Socket): net.Socket {
     const { session } = this.#options
     const read = { buffer: () => this.#reader.target(), callback: (count: number) => this.#onRead(count) }
-    if (this.#options.door === null) return adopt(accepted, read)
+    if (this.#options.acceptor === null) return adopt(accepted, read)
     this.#isHandshaking = true
-    return this.#options.door.open(accepted, read, {
-      entered: principal => {
+    return this.#options.acceptor.open(accepted, read, {
+      accepted: principal => {
         this.#isHandshaking = false
         if (principal !== null) session.principal = principal
       },
-      refused: reason => this.close('tls', reason)
+      rejected: reason => this.close('tls', reason)
     })
   }
 
   #onRead(count: number): boolean {
-    this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.arrive()
+    this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.refresh()
     this.#options.probe.bytesIn(count)
     if (this.#isReadStopped) {
       // A TLS socket delivers what it has already read, even while it is paused.
@@ -268,7 +268,7 @@ export class Connection implements OutboxOwner {
     this.#isWaitingForTurn = true
     this.#options.turns.next(() => {
       this.#isWaitingForTurn = false
-      this.#sliceBeganMs = this.#options.clock.arrive()
+      this.#sliceBeganMs = this.#options.clock.refresh()
       this.#resumeReading()
     })
   }
@@ -329,6 +329,6 @@ export class Connection implements OutboxOwner {
   }
 }
 
-function isNormalClose(reason: NetworkErrorReason | OrderlyEnd): reason is OrderlyEnd {
+function isNormalClose(reason: NetworkErrorReason | NormalCloseReason): reason is NormalCloseReason {
   return reason === 'policy' || reason === 'client' || reason === 'idle' || reason === 'shutdown'
 }

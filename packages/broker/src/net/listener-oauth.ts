@@ -5,7 +5,7 @@ import type { ListenerValues } from '../config/listener-settings.ts'
 import { parseJaas } from '../security/sasl/jaas.ts'
 import { KeyCache } from '../security/sasl/key-cache.ts'
 import type { VerifyToken } from '../security/sasl/oauth-bearer.ts'
-import { verifierWith } from '../security/sasl/verify-token.ts'
+import { createTokenVerifier } from '../security/sasl/verify-token.ts'
 import { readTlsFile, readTrustAnchors } from '../security/tls/material.ts'
 import { httpGet } from './http-get.ts'
 
@@ -45,7 +45,7 @@ export async function openTokenVerifier(
   if (failure !== null) throw new Error(`listener ${listener}: ${JWKS_URL} cannot be loaded: ${failure.message}`)
   const nameClaim = settings['sasl.oauthbearer.sub.claim.name']
   const skewSeconds = settings['sasl.oauthbearer.clock.skew.seconds']
-  return verifierWith(keys.keyFor, { issuer, audience, nameClaim, skewSeconds })
+  return createTokenVerifier(keys.keyFor, { issuer, audience, nameClaim, skewSeconds })
 }
 
 /** As in Kafka, the truststore for the identity provider is given in the options of the JAAS entry. */

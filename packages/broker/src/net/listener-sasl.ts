@@ -3,9 +3,9 @@ import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { Authentication, type AuthenticationProbe, type SaslRules } from '../security/sasl/authentication.ts'
+import { Authentication, type AuthenticationProbe, type SaslConfig } from '../security/sasl/authentication.ts'
 import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
-import type { Conversation, MechanismName } from '../security/sasl/mechanism.ts'
+import type { MechanismName, SaslServer } from '../security/sasl/mechanism.ts'
 import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
 import { checkPassword, plain } from '../security/sasl/plain.ts'
 import { scram } from '../security/sasl/scram.ts'
@@ -34,14 +34,14 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   const verify = mechanisms.includes('OAUTHBEARER')
     ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
-  const servers: Readonly<Record<MechanismName, () => Conversation>> = {
+  const servers: Readonly<Record<MechanismName, () => SaslServer>> = {
     PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
     'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
     'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
     OAUTHBEARER: () => oauthBearer(verify as VerifyToken)
   }
   const reauthMs = new Map(mechanisms.map(each => [each, settingsOf(each)['connections.max.reauth.ms']]))
-  const rules: SaslRules = {
+  const rules: SaslConfig = {
     mechanisms,
     frameBytesMax: common['sasl.server.max.receive.size'],
     reauthMs: mechanism => reauthMs.get(mechanism) ?? 0,
@@ -54,7 +54,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
       rules,
       clock,
       probe: probeOf(session, isUser),
-      onProved: principal => {
+      onAuthenticated: principal => {
         session.principal = principal
       }
     })

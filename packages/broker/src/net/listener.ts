@@ -27,7 +27,7 @@ export interface ListenerLimits {
   /** How long a frame may make no progress. */
   readonly frameStallMs: number
   /** The timeout for the TLS handshake and authentication together. */
-  readonly entryMs: number
+  readonly authenticationTimeoutMs: number
 }
 
 /** Logs the connections of a listener. Its methods must not throw. */
@@ -65,7 +65,7 @@ export interface SocketTotals {
   /** The response bytes in the sockets' write buffers. */
   outputBytes: number
   /** Responses that wait for an earlier response on their connection. */
-  queuedAnswers: number
+  queuedResponses: number
   /** The client software of each connection that has reported it. */
   readonly software: ClientSoftware[]
 }
@@ -115,14 +115,14 @@ export class Listener {
       backpressured: 0,
       throttled: 0,
       outputBytes: 0,
-      queuedAnswers: 0,
+      queuedResponses: 0,
       software: []
     }
     for (const connection of this.#connections) {
       if (connection.isBackpressured) totals.backpressured++
       if (connection.isThrottled) totals.throttled++
       totals.outputBytes += connection.outputBytes
-      totals.queuedAnswers += connection.queuedCount
+      totals.queuedResponses += connection.queuedCount
       const { software } = connection.session
       if (software !== null) totals.software.push(software)
     }
@@ -180,7 +180,7 @@ export class Listener {
   }
 
   /** Closes all connections, even those with pending requests. Clients may reconnect. */
-  dismiss(): void {
+  closeConnections(): void {
     for (const connection of this.#connections)
       connection.close('policy', 'this broker lost contact with the active controller')
   }
@@ -235,12 +235,12 @@ export class Listener {
       new Connection(socket, {
         execute: this.#options.execute,
         session,
-        door: this.#options.door,
+        acceptor: this.#options.acceptor,
         probe,
         scratch: this.#scratch,
         pool: this.#options.pool,
         budget: this.#options.budget,
-        answerBudget: this.#options.answerBudget,
+        responseMemory: this.#options.responseMemory,
         turns: this.#options.turns,
         frameBytesMax: limits.frameBytesMax,
         inFlightMax: limits.inFlightMax,
@@ -284,8 +284,8 @@ export class Listener {
       const inactiveMs = nowMs - connection.lastActivityMs
       const unauthenticatedMs = nowMs - (connection.unauthenticatedSinceMs ?? nowMs)
       const isReading = connection.pendingCount === 0 && !connection.isBackpressured
-      if (unauthenticatedMs > limits.entryMs) {
-        connection.close('timeout', `the client did not authenticate within ${limits.entryMs} ms`)
+      if (unauthenticatedMs > limits.authenticationTimeoutMs) {
+        connection.close('timeout', `the client did not authenticate within ${limits.authenticationTimeoutMs} ms`)
       } else if (connection.isMidFrame && isReading && inactiveMs > stallMs) {
         connection.close('timeout', `a request stayed incomplete for ${Math.round(inactiveMs)} ms`)
       } else if (connection.deletedFilesPinnedMs(nowMs) > DELETED_FILE_PIN_MS_MAX) {

@@ -6,7 +6,7 @@ import { ChunkWriter } from './chunk-writer.ts'
 import type { Exchange, NetworkErrorReason, RequestIdentity, SentListener } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { Turns } from './turns.ts'
+import type { ConnectionScheduler } from './turns.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
 const OUTPUT_BYTES_HIGH = 256 * 1024
@@ -29,7 +29,7 @@ export interface OutboxOptions {
   readonly socket: net.Socket
   readonly owner: OutboxOwner
   readonly budget: ResponseMemoryLimit
-  readonly turns: Turns
+  readonly turns: ConnectionScheduler
   readonly clock: RequestClock
   /** Reports the bytes of responses that were completely written. */
   readonly bytesOut: (count: number) => void

@@ -4,7 +4,7 @@ import type net from 'node:net'
 import tls from 'node:tls'
 import type { Clock, ReadInto } from '@streambus/base'
 import { TlsProblem } from '../security/tls/material.ts'
-import type { Door, HandshakeListener } from './acceptor.ts'
+import type { Acceptor, HandshakeListener } from './acceptor.ts'
 import type { HandshakeProbe } from './connection-probe.ts'
 import { explainSilentClose, type HandshakeDetails, handshakeProblem } from './tls-problems.ts'
 import { TlsSocket, type TlsSocketOptions, tlsStream, verifyProblem } from './tls-socket.ts'
@@ -31,7 +31,7 @@ interface Handshake {
   readonly reject: (reason: string) => void
 }
 
-export class TlsAcceptor implements Door {
+export class TlsAcceptor implements Acceptor {
   readonly #probe: HandshakeProbe
   readonly #clock: AcceptorClock
   #options: TlsAcceptorOptions
@@ -80,7 +80,7 @@ export class TlsAcceptor implements Door {
       if (isComplete) return
       isComplete = true
       this.#probe.ended(reason === null ? 'success' : 'failure', this.#clock.monotonicMs() - beganMs)
-      if (reason !== null) listener.refused(reason)
+      if (reason !== null) listener.rejected(reason)
     }
     socket.once('secure', () => {
       const peerCertificate = requestCert ? socket.getPeerX509Certificate() : undefined
@@ -94,12 +94,12 @@ export class TlsAcceptor implements Door {
       }
       end(null)
       this.#trackConnection(socket)
-      listener.entered(principal)
+      listener.accepted(principal)
     })
     this.#reportFailures(socket, {
       isComplete: () => isComplete,
       details,
-      reject: reason => (isComplete ? listener.refused(reason) : end(reason))
+      reject: reason => (isComplete ? listener.rejected(reason) : end(reason))
     })
     return socket
   }

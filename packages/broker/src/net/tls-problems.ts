@@ -55,7 +55,7 @@ const PROBLEMS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Whether the client failed to authenticate. Matches the messages of this file and of tls-acceptor.ts. */
-export function isAboutClient(problem: string): boolean {
+export function isClientAuthFailure(problem: string): boolean {
   return /the client('s certificate is rejected| has no certificate)/.test(problem)
 }
 

@@ -8,7 +8,7 @@ const SLICE_MS_MIN = 0.1
 const SHARED_MS = 8
 
 /** A connection that has used its time slice resumes in the next event loop turn, after the sockets are polled. */
-export class Turns {
+export class ConnectionScheduler {
   readonly #clock: Pick<Clock, 'nextTurn'>
   #waitingCount = 0
 

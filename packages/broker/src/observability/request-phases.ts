@@ -1,5 +1,5 @@
 // Splits a request's time into phases (queue, handler, commit, waiting, sending) for metrics and traces.
-import type { RequestTrack } from '../net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../net/pipeline/request-probe.ts'
 
 /**
  * The phases of a request's latency:
@@ -21,7 +21,10 @@ export function completionPhaseOf(apiName: string): Phase {
 }
 
 /** The request's latency without intentional waits, such as long polls and rebalances. */
-export function activeMsOf({ receivedMs, handledMs, parkedMs, readyMs }: RequestTrack, completionPhase: Phase): number {
+export function activeMsOf(
+  { receivedMs, handledMs, parkedMs, readyMs }: TrackedRequest,
+  completionPhase: Phase
+): number {
   return completionPhase === 'remote' ? handledMs - receivedMs : readyMs - receivedMs - parkedMs
 }
 
@@ -34,7 +37,7 @@ export interface PhaseSpan {
 
 /** The request's non-empty phases, in order. `sent` is null if there was no response. */
 export function phasesOf(
-  { arrivedMs, receivedMs, handledMs, parkedMs, readyMs }: RequestTrack,
+  { arrivedMs, receivedMs, handledMs, parkedMs, readyMs }: TrackedRequest,
   completionPhase: Phase,
   sent: { readonly flushedMs: number; readonly sentMs: number } | null
 ): readonly PhaseSpan[] {

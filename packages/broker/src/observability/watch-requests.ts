@@ -3,9 +3,9 @@ import type { Prng } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import {
   type RequestProbe,
-  type RequestTrack,
   SILENT_REQUEST_PROBE,
-  type Surplus
+  type TrackedRequest,
+  type TrailingBytes
 } from '../net/pipeline/request-probe.ts'
 import { RequestLines } from './logs/clients.ts'
 import {
@@ -62,7 +62,7 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
   const { 'node.id': brokerId, environment, 'tracing.otlp.endpoint': endpoint } = limits()
   const spans = await openTracing({ ...options, endpoint, environment, brokerId, log: log.named('tracing') })
   const names = new Map(apis.map(({ key, name }) => [key, name]))
-  const traced = (track: RequestTrack, root: TracedRoot): void => {
+  const traced = (track: TrackedRequest, root: TracedRoot): void => {
     const { cells } = metrics
     const name = names.get(track.apiKey) ?? ''
     const timeMs = options.clock.wallMs()
@@ -98,7 +98,7 @@ export interface RequestReporterOptions {
   readonly spans: SpanSink | null
   readonly prng: Prng
   /** Called for each exported trace, after its request has completed. */
-  readonly traced: (track: RequestTrack, root: TracedRoot) => void
+  readonly traced: (track: TrackedRequest, root: TracedRoot) => void
 }
 
 /** Identifies a trace and its root span. */
@@ -150,13 +150,13 @@ export class RequestReporter implements RequestProbe {
     }
   }
 
-  surplus(surplus: Surplus): void {
+  trailingBytes(surplus: TrailingBytes): void {
     this.#options.lines.surplus(surplus)
   }
 
-  refused(): void {}
+  rejected(): void {}
 
-  started(track: RequestTrack, request: object): void {
+  started(track: TrackedRequest, request: object): void {
     const { spans, limits, topicNames } = this.#options
     // Without tracing, the topic and group are extracted only if the request turns out to be slow or failed.
     if (spans === null) track.note = request
@@ -168,7 +168,7 @@ export class RequestReporter implements RequestProbe {
   }
 
   /** Called before `finished` with the response's first error code and its first server error code, or 0. */
-  responseErrors(track: RequestTrack, first: number, serverError: number): void {
+  responseErrors(track: TrackedRequest, first: number, serverError: number): void {
     const { spans, lines } = this.#options
     if (serverError === 0 && spans === null && !lines.logsEveryRequest) return
     const note = this.#stateOf(track)
@@ -177,7 +177,7 @@ export class RequestReporter implements RequestProbe {
     track.note = note
   }
 
-  finished(track: RequestTrack, response: object): void {
+  finished(track: TrackedRequest, response: object): void {
     const { limits, spans, lines } = this.#options
     const { completionPhase } = this.#apis[track.apiKey] as Api
     const isSlow = activeMsOf(track, completionPhase) > limits()['slow.request.ms']
@@ -194,22 +194,22 @@ export class RequestReporter implements RequestProbe {
   }
 
   /** The handler threw, so there is no response. */
-  failed(track: RequestTrack): void {
+  failed(track: TrackedRequest): void {
     const note = this.#stateOf(track)
     note.error = note.errorType = 'UNKNOWN_SERVER_ERROR'
     this.#report(track, note, null)
   }
 
-  sent(track: RequestTrack, flushedMs: number, sentMs: number): void {
+  sent(track: TrackedRequest, flushedMs: number, sentMs: number): void {
     if (track.note instanceof RequestState) this.#report(track, track.note, { flushedMs, sentMs })
   }
 
-  #stateOf({ note }: RequestTrack): RequestState {
+  #stateOf({ note }: TrackedRequest): RequestState {
     if (note instanceof RequestState) return note
     return new RequestState(false, note === null ? NO_SUBJECT : namesOf(note, this.#options.topicNames))
   }
 
-  #report(track: RequestTrack, note: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
+  #report(track: TrackedRequest, note: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
     const { lines } = this.#options
     const { name, completionPhase } = this.#apis[track.apiKey] as Api
     const { subject, error, errorType } = note
@@ -223,7 +223,7 @@ export class RequestReporter implements RequestProbe {
   }
 
   /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */
-  #trace(track: RequestTrack, note: RequestState, phases: readonly PhaseSpan[]): string | null {
+  #trace(track: TrackedRequest, note: RequestState, phases: readonly PhaseSpan[]): string | null {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
     const { name } = this.#apis[track.apiKey] as Api
@@ -252,13 +252,13 @@ export class RequestReporter implements RequestProbe {
 /** Returns a probe that forwards every call to both probes. */
 export function combineProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
   return {
-    surplus(surplus) {
-      first.surplus(surplus)
-      second.surplus(surplus)
+    trailingBytes(surplus) {
+      first.trailingBytes(surplus)
+      second.trailingBytes(surplus)
     },
-    refused(reason) {
-      first.refused(reason)
-      second.refused(reason)
+    rejected(reason) {
+      first.rejected(reason)
+      second.rejected(reason)
     },
     started(track, request) {
       first.started(track, request)

@@ -2,7 +2,7 @@
 import { readProducerId } from '@streambus/protocol/records'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
 import type { PeerCallFailed } from '../rpc/peer-calls.ts'
@@ -45,10 +45,14 @@ export interface ClusterAccessOptions {
 export class ClusterReader implements PartitionReader {
   readonly #options: ClusterAccessOptions
   readonly #local: PartitionReader
-  readonly #partitions: Pick<PartitionSet, 'copy'>
+  readonly #partitions: Pick<ReplicaManager, 'followerReader'>
   readonly #limitOf: ReturnType<typeof peerLimits>
 
-  constructor(options: ClusterAccessOptions, local: PartitionReader, partitions: Pick<PartitionSet, 'copy'>) {
+  constructor(
+    options: ClusterAccessOptions,
+    local: PartitionReader,
+    partitions: Pick<ReplicaManager, 'followerReader'>
+  ) {
     this.#options = options
     this.#local = local
     this.#partitions = partitions
@@ -96,7 +100,7 @@ export class ClusterReader implements PartitionReader {
       return null
     const state = this.#options.image.topicByName(topic)?.partitions[partition]
     if (state === undefined || !state.isr.includes(this.#options.nodeId)) return null
-    const follower = this.#partitions.copy(topic, partition)
+    const follower = this.#partitions.followerReader(topic, partition)
     return typeof follower === 'string' ? null : { replica: follower.replica, leaderEpoch: state.leaderEpoch }
   }
 }
@@ -185,12 +189,12 @@ function accessError(brokerId: number, { errorName, message, cause }: Coordinato
 export function brokerCalls(
   nodeId: number,
   services: Services,
-  peers: Pick<OtherBrokers, 'ask'>
+  peers: Pick<OtherBrokers, 'call'>
 ): DataAccess['broker'] {
   const call = async (brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> => {
     try {
       if (brokerId === nodeId) return await services.get(name)?.(...(args as never[]))
-      return await peers.ask(brokerId, name, args)
+      return await peers.call(brokerId, name, args)
     } catch (error) {
       throw error instanceof CoordinatorError ? accessError(brokerId, error) : error
     }

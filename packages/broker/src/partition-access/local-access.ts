@@ -4,12 +4,12 @@ import { errorByCode } from '@streambus/protocol'
 import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
-import type { NotLed } from '../replica/commit-queue.ts'
+import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { untilAllCommitted } from '../replica/leadership.ts'
 import type { RemoteBatches } from '../replica/remote-tier.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import {
   type AppendRequest,
   asOutcome,
@@ -37,9 +37,9 @@ const REMOTE_WAIT_MS = 3_000
 
 /** Reads the partitions that this broker leads. */
 export class LocalReader implements PartitionReader {
-  readonly #partitions: Pick<PartitionSet, 'leader'>
+  readonly #partitions: Pick<ReplicaManager, 'leader'>
 
-  constructor(partitions: Pick<PartitionSet, 'leader'>) {
+  constructor(partitions: Pick<ReplicaManager, 'leader'>) {
     this.#partitions = partitions
   }
 
@@ -48,7 +48,7 @@ export class LocalReader implements PartitionReader {
     const led = leaders.filter(leader => typeof leader !== 'string')
     // As in ListOffsets: the end offset includes what was acknowledged with acks=1.
     await untilAllCommitted(
-      led.filter(leader => !leader.isShortOfReplicas),
+      led.filter(leader => !leader.isUnderMinIsr),
       COMMIT_WAIT_MS
     )
     const outcomes = await Promise.all(
@@ -67,14 +67,14 @@ export class LocalReader implements PartitionReader {
     const leader = this.#partitions.leader(request.topic, request.partition)
     if (typeof leader === 'string') throw leaderError(leader)
     // What is committed is served even if a new leader's high watermark does not catch up in time.
-    if (!leader.isEndKnown && leader.inSyncCount >= leader.minInSync)
+    if (!leader.isHighWatermarkCurrent && leader.inSyncCount >= leader.minInSync)
       await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
     return loaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
   }
 }
 
 function leaderOffsets(leader: Leadership, timestamp: number | null): PartitionOffsets {
-  if (leader.isEndKnown) return offsetsOf(leader.replica, timestamp)
+  if (leader.isHighWatermarkCurrent) return offsetsOf(leader.replica, timestamp)
   throw new DataAccessError('OFFSET_NOT_AVAILABLE', 'its new leader has not established the high watermark yet')
 }
 
@@ -108,7 +108,7 @@ function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets
 function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
   const offsets = { topicId: replica.topicId, leaderEpoch, ...logOffsets(replica) }
   const wantedOffset = Math.max(request.fromOffset, offsets.logStartOffset)
-  const untilOffset = replica.endFor(request.isReadCommitted ? 'committed' : 'uncommitted')
+  const untilOffset = replica.readableEndOffset(request.isReadCommitted ? 'committed' : 'uncommitted')
   if (wantedOffset >= untilOffset)
     return { ...offsets, batches: Buffer.alloc(0), nextOffset: wantedOffset, uncommitted: [] }
   const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
@@ -183,7 +183,7 @@ export interface ProduceResult {
 }
 
 export interface LocalWriterOptions {
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   /** The Produce handler, so that both paths have the same checks and metrics. */
   readonly produce: (topic: string, partition: number, batch: Buffer, timeoutMs: number) => Promise<ProduceResult>
 }
@@ -229,7 +229,7 @@ async function committedPosition(leader: Leadership, producerId: number): Promis
   return new DataAccessError('REQUEST_TIMED_OUT', 'an earlier write is not committed yet')
 }
 
-export function leaderError(error: NotLed): DataAccessError {
+export function leaderError(error: NotLeaderError): DataAccessError {
   const isOffline = error === 'KAFKA_STORAGE_ERROR'
   return new DataAccessError(
     error,
@@ -239,7 +239,7 @@ export function leaderError(error: NotLed): DataAccessError {
 
 /** Replaces each outcome that `needsProof` with an error, unless the controller confirms this broker as its leader. */
 function confirmLeaderships<T>(
-  leaders: readonly (Leadership | NotLed)[],
+  leaders: readonly (Leadership | NotLeaderError)[],
   outcomes: readonly Outcome<T>[],
   needsProof: (value: T) => boolean
 ): Promise<Outcome<T>[]> {

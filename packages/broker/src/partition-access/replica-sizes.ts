@@ -1,7 +1,7 @@
 // Reads the sizes of any broker's replicas, leaders and followers alike.
 
 import type { MetadataImage } from '../metadata/image.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
 
@@ -10,7 +10,7 @@ type PartitionIds = readonly { readonly topicId: string; readonly index: number 
 export interface ReplicaSizeReaderOptions {
   readonly nodeId: number
   readonly image: MetadataImage
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly peers: OtherBrokers
 }
 
@@ -28,7 +28,7 @@ export class ReplicaSizeReader {
     // A request to a fenced broker would only wait for its timeout.
     if (image.brokers.get(brokerId)?.isFenced !== false) return null
     try {
-      return (await peers.ask(brokerId, 'replicaSizes', [wanted])) as (number | null)[]
+      return (await peers.call(brokerId, 'replicaSizes', [wanted])) as (number | null)[]
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

@@ -15,10 +15,10 @@ export function reconcileEpochs(replica: Replica, batches: Buffer, leaderEpoch: 
     const expected = Math.min(leaderEpoch, log.epochOf(Math.max(baseOffset, log.logStartOffset)))
     const found = readLeaderEpoch(batches, at)
     if (expected < 0 || found === expected) return
-    if (!replica.isAlone) {
+    if (!replica.isSoleReplica) {
       const reason = `the batch at offset ${baseOffset} has leader epoch ${found} instead of ${expected}`
       const error = new LogCorrupt({ path: log.directory, position: 0, reason, quarantined: null })
-      replica.damaged(error, log.logEndOffset)
+      replica.markCorrupt(error, log.logEndOffset)
       throw error
     }
     // The caller rejects a base offset that is out of range.

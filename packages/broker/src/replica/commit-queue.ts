@@ -1,6 +1,6 @@
 // Queue of appended batches that are not yet below the high watermark, with the requests that wait for them.
 /** The Kafka errors with which this broker declines to serve a partition. */
-export type NotLed =
+export type NotLeaderError =
   | 'UNKNOWN_TOPIC_OR_PARTITION'
   | 'UNKNOWN_TOPIC_ID'
   | 'KAFKA_STORAGE_ERROR'
@@ -8,7 +8,7 @@ export type NotLed =
   | 'FENCED_LEADER_EPOCH'
   | 'UNKNOWN_LEADER_EPOCH'
 
-export type WaitFailure = NotLed | 'REQUEST_TIMED_OUT' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
+export type WaitFailure = NotLeaderError | 'REQUEST_TIMED_OUT' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
 
 /** Notified once: the batch is below the high watermark, or this leader will not confirm it. */
 export interface CommitWaiter {
@@ -81,7 +81,7 @@ export class CommitQueue {
   }
 
   /** Fails all waiters and drops the entries, because this leader will commit nothing more. */
-  end(error: NotLed): void {
+  end(error: NotLeaderError): void {
     this.failAll(error)
     this.#entries.length = 0
     this.#head = 0

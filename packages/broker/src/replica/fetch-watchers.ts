@@ -35,7 +35,7 @@ export class FetchWatchers {
 }
 
 /** Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown. */
-export class ParkedFetches {
+export class DelayedFetches {
   readonly #finishers = new Set<() => void>()
 
   get count(): number {

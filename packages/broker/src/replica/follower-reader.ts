@@ -1,7 +1,7 @@
 // Fetching from followers (KIP-392): selects the replica nearest to a consumer, and serves reads on a follower.
 
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
-import type { NotLed } from './commit-queue.ts'
+import type { NotLeaderError } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import type { Leadership } from './leadership.ts'
 import type { Isolation, Replica } from './replica.ts'
@@ -16,19 +16,19 @@ export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'w
 export class FollowerReader implements ReplicaReader {
   readonly replica: Replica
   readonly #watchers = new FetchWatchers()
-  #endedBy: NotLed | null = null
+  #endedBy: NotLeaderError | null = null
 
   constructor(replica: Replica) {
     this.replica = replica
     replica.attachReader(() => this.#watchers.wakeAll())
   }
 
-  get endedBy(): NotLed | null {
+  get endedBy(): NotLeaderError | null {
     return this.#endedBy
   }
 
   read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
-    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+    return this.replica.read({ ...options, untilOffset: this.replica.readableEndOffset(isolation) })
   }
 
   watch(watcher: FetchWatcher): void {
@@ -39,7 +39,7 @@ export class FollowerReader implements ReplicaReader {
     this.#watchers.delete(watcher)
   }
 
-  end(error: NotLed): void {
+  end(error: NotLeaderError): void {
     this.#endedBy = error
     this.replica.detachReader()
     this.#watchers.wakeAll()

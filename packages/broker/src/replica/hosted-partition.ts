@@ -4,7 +4,7 @@ import { assert, DiskError, mark } from '@streambus/base'
 import { isUnreadable } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
-import type { NotLed } from './commit-queue.ts'
+import type { NotLeaderError } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
 import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
@@ -66,11 +66,11 @@ export function applyRole(
     if (previous !== null) hosted.leadership?.continueFrom(previous)
   }
   // A fetch would put a corrupt replica into the ISR. It waits for its resync instead.
-  const isFollower = !isLeader && leader >= 0 && !(replica.isDamaged && replica.repairState === 'not-fetched')
+  const isFollower = !isLeader && leader >= 0 && !(replica.needsRepair && replica.repairState === 'not-fetched')
   const followedEpoch = isFollower ? leaderEpoch : -1
   if (followedEpoch !== hosted.followedEpoch) endFollowerReader(hosted, 'NOT_LEADER_OR_FOLLOWER')
   hosted.followedEpoch = followedEpoch
-  if (replication === undefined) assert(replica.isAlone, 'replicas on other brokers need replication')
+  if (replication === undefined) assert(replica.isSoleReplica, 'replicas on other brokers need replication')
   else if (isLeader) hosted.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
 }
@@ -79,7 +79,7 @@ export function applyRole(
 function catchUpLogStart(replica: Replica, offset: number): void {
   if (offset > replica.log.logEndOffset) return
   mark('a new leader applies a log start that it had missed')
-  replica.commitFollowed(offset)
+  replica.updateHighWatermark(offset)
   try {
     replica.moveLogStart(offset)
   } catch (error) {
@@ -138,7 +138,7 @@ function dropUploadedLoss(replica: Replica): void {
   const lost = log.lostRanges.findLast(({ fromOffset }) => fromOffset < remote.endOffset)
   if (lost === undefined) return
   const offset = Math.min(lost.untilOffset, remote.endOffset)
-  replica.commitFollowed(offset)
+  replica.updateHighWatermark(offset)
   replica.moveLogStart(offset)
 }
 
@@ -153,7 +153,7 @@ function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean
   return log.epochOf(remote.endOffset - 1) !== last.lastEpoch
 }
 
-export function endFollowerReader(hosted: HostedPartition, error: NotLed): void {
+export function endFollowerReader(hosted: HostedPartition, error: NotLeaderError): void {
   hosted.followerReader?.end(error)
   hosted.followerReader = null
 }

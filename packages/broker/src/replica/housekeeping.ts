@@ -1,9 +1,9 @@
 // Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
 import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
-import { runSliced, SlicedWork } from '@streambus/base/scheduling'
-import { isShortage, type LogDirectory } from '@streambus/storage-log'
+import { BackgroundTasks, runSliced } from '@streambus/base/scheduling'
+import { isResourceExhausted, type LogDirectory } from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
-import type { PartitionSet } from './replica-manager.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 import { type RetentionClock, writeTrustedTime } from './retention-clock.ts'
 
 /** The resolution of acks=all timeouts. */
@@ -20,7 +20,7 @@ const SNAPSHOT_MS = 600_000
 export interface HousekeepingOptions {
   readonly clock: Clock
   readonly disk: Disk
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
   /** The clock that retention uses to compute the age of records. */
   readonly retentionClock: RetentionClock
@@ -38,13 +38,13 @@ export interface HousekeepingOptions {
 export class Housekeeping {
   readonly #options: HousekeepingOptions
   readonly #timers = new Map<string, Timer>()
-  readonly #sliced: SlicedWork
+  readonly #sliced: BackgroundTasks
   /** Replicas that have segments to delete before the next retention check. */
   readonly #deletable = new Set<Replica>()
 
   constructor(options: HousekeepingOptions) {
     this.#options = options
-    this.#sliced = new SlicedWork({ clock: options.clock, onError: error => this.#failed(error) })
+    this.#sliced = new BackgroundTasks({ clock: options.clock, onError: error => this.#failed(error) })
   }
 
   start(): void {
@@ -99,11 +99,11 @@ export class Housekeeping {
   }
 
   #retain(directory: LogDirectory): Generator<void, void> {
-    return this.#forEachReplica(directory, replica => replica.retain(this.#options.retentionClock.nowMs()))
+    return this.#forEachReplica(directory, replica => replica.applyRetention(this.#options.retentionClock.nowMs()))
   }
 
   *#checkpoint(directory: LogDirectory): Generator<void, void> {
-    if (!this.#options.isStalled(directory)) directory.journal.turn()
+    if (!this.#options.isStalled(directory)) directory.journal.rotate()
     yield* this.#forEachReplica(directory, ({ log }) => log.saveCaches())
     if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
   }
@@ -114,7 +114,7 @@ export class Housekeeping {
   #writeCheckpoints(directory: LogDirectory): void {
     const { disk, partitions, retentionClock } = this.#options
     directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
-    directory.ballast.withRoom(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
+    directory.ballast.withReserve(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
     this.#saveSoleReplicas(directory)
   }
 
@@ -122,18 +122,18 @@ export class Housekeeping {
   #saveSoleReplicas(directory: LogDirectory): void {
     const { partitions } = this.#options
     const { soleReplicas, ballast } = directory
-    const open = Array.from(partitions.in(directory)).filter(({ isAlone }) => isAlone)
+    const open = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
     const offline = soleReplicas
       .all()
       .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
-    ballast.withRoom(() => soleReplicas.save([...open, ...offline]))
+    ballast.withReserve(() => soleReplicas.save([...open, ...offline]))
   }
 
   /** Applies retention to the replicas in `#deletable`, including those that are added during the iteration. */
   *#retainDeletable(): Generator<void, void> {
     for (const replica of this.#deletable) {
       this.#deletable.delete(replica)
-      yield* this.#run(() => replica.retain(this.#options.retentionClock.nowMs()))
+      yield* this.#run(() => replica.applyRetention(this.#options.retentionClock.nowMs()))
     }
   }
 
@@ -154,7 +154,7 @@ export class Housekeeping {
       const steps = work()
       if (steps !== undefined) yield* steps
     } catch (error) {
-      if (!(error instanceof DiskError && isShortage(error))) throw error
+      if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
       // Continue, because work on the next replica may free space.
       this.#options.onShortage(error)
     }
@@ -164,7 +164,7 @@ export class Housekeeping {
   /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
   #failed(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
-    if (isShortage(error)) this.#options.onShortage(error)
+    if (isResourceExhausted(error)) this.#options.onShortage(error)
     else this.#options.onFatal(error)
   }
 

@@ -84,7 +84,7 @@ export interface LeaderOffsets {
   readonly logEndOffset: number
   readonly highWatermark: number
   /** The leader's log is corrupt. Default: false. */
-  readonly isDamaged?: boolean
+  readonly needsRepair?: boolean
 }
 
 /** The log start that a follower reports when its log is about to be reset, so that it does not join the ISR. */
@@ -307,7 +307,7 @@ export class IsrTracker {
       }
       this.#updateJoining(follower, leader, nowMs)
       // A corrupt leader may need the follower's log, which a resync would discard.
-      follower.isPurgeWaitOver = leader.isDamaged !== true && this.#hasPurgeWaitExpired(follower, nowMs)
+      follower.isPurgeWaitOver = leader.needsRepair !== true && this.#hasPurgeWaitExpired(follower, nowMs)
     }
     if (this.#proposed !== null && nowMs >= this.#nextProposalMs) this.#send(this.#proposed, true)
     this.#propose(leader, nowMs)

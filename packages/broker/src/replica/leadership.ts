@@ -1,6 +1,6 @@
 // One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
 
-import { turnKeeper } from '@streambus/base/scheduling'
+import { timeSlicer } from '@streambus/base/scheduling'
 import {
   type BatchRules,
   type BatchSummary,
@@ -12,14 +12,14 @@ import {
   validateBatch
 } from '@streambus/protocol/records'
 import {
-  AppendRefused,
+  AppendError,
   type AppendResult,
   isDiskFull,
   OffsetOutOfRange,
   type ReadOptions,
   type ReadResult
 } from '@streambus/storage-log'
-import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
+import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
@@ -74,7 +74,7 @@ export class Leadership {
   /** The ISR tracker, or null as long as the partition has no other replica. */
   #isr: IsrTracker | null = null
   #logEndWatchers: readonly LogEndWatcher[] = []
-  #endedBy: NotLed | null = null
+  #endedBy: NotLeaderError | null = null
   #isAppendFailing = false
   readonly #withWaiters: Set<Leadership>
 
@@ -89,8 +89,8 @@ export class Leadership {
     this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
     // No checksum covers a batch's epoch. A corrupt one outlives its deleted records, and would claim the next ones.
-    if (replica.log.latestEpoch > epoch) replica.log.retractEpoch()
-    replica.log.announceEpoch(epoch)
+    if (replica.log.latestEpoch > epoch) replica.log.removeEmptyEpochs()
+    replica.log.assignEpochStartOffset(epoch)
     const onLogStart = (): void => {
       this.#watchers.wakeAll()
       // A follower joins the ISR only once it has reported this log start.
@@ -100,7 +100,7 @@ export class Leadership {
   }
 
   /** The error for all further requests; null while this broker leads. */
-  get endedBy(): NotLed | null {
+  get endedBy(): NotLeaderError | null {
     return this.#endedBy
   }
 
@@ -108,7 +108,7 @@ export class Leadership {
    * Called before telling a client that this log lacks something, because another broker may have taken over and have
    * it. Null: this broker was still the leader at the time of the call.
    */
-  async confirmLeadership(): Promise<NotLed | null> {
+  async confirmLeadership(): Promise<NotLeaderError | null> {
     const isKnown = this.#isr === null || (await this.#isr.isUpToDate())
     return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
   }
@@ -134,7 +134,7 @@ export class Leadership {
   }
 
   /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
-  get isEndKnown(): boolean {
+  get isHighWatermarkCurrent(): boolean {
     return this.replica.highWatermark >= this.#takeoverOffset
   }
 
@@ -144,8 +144,8 @@ export class Leadership {
   }
 
   /** The ISR is below its minimum, so nothing more is committed, and the high watermark is final until it expands. */
-  get isShortOfReplicas(): boolean {
-    return this.inSyncCount < this.minInSync && this.isEndKnown
+  get isUnderMinIsr(): boolean {
+    return this.inSyncCount < this.minInSync && this.isHighWatermarkCurrent
   }
 
   /** `previous` is this broker's last leadership. If no epoch lies between the two, no other broker has led. */
@@ -179,7 +179,7 @@ export class Leadership {
   /** Called a few times a second to detect lagging followers. */
   checkFollowers(): void {
     this.#isr?.tick(this.#offsets)
-    if (this.replica.isDamaged && this.#isr?.size === 1) this.replica.abandonLostRanges(this.#isr.furthestFollowerEnd)
+    if (this.replica.needsRepair && this.#isr?.size === 1) this.replica.abandonLostRanges(this.#isr.furthestFollowerEnd)
     for (const watcher of this.#logEndWatchers) watcher.tick()
   }
 
@@ -189,8 +189,8 @@ export class Leadership {
   }
 
   get #offsets(): LeaderOffsets {
-    const { log, highWatermark, sharedLogStart: logStartOffset, isDamaged } = this.replica
-    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, isDamaged }
+    const { log, highWatermark, sharedLogStart: logStartOffset, needsRepair } = this.replica
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, needsRepair }
   }
 
   /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
@@ -224,19 +224,19 @@ export class Leadership {
 
   /**
    * Validates `batch` as exactly one batch from a producer and appends it, stamping its header in place.
-   * Throws BatchRefused or AppendRefused; then nothing has changed. `admission`: see Log.transactionOf.
+   * Throws InvalidRecordError or AppendError; then nothing has changed. `admission`: see Log.transactionOf.
    */
   appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Appended {
     return this.#validateAndAppend(batch, this.#rules(apiVersion), admission)
   }
 
   /**
-   * Appends a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must
+   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced, and `batch` must
    * not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
-  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLed> {
+  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLeaderError> {
     const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
-    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, turnKeeper(this.replica.clock, TURN_MS))
+    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, TURN_MS))
     if (this.#endedBy !== null) return this.#endedBy
     const decompressedBytesMax = Math.min(rules.decompressedBytesMax, RECOMPRESSED_BYTES_MAX)
     return this.#validateAndAppend(
@@ -281,27 +281,27 @@ export class Leadership {
       this.#isAppendFailing = false
       return result
     } catch (error) {
-      if (error instanceof AppendRefused && isDiskFull(error.cause)) directory.writeFailed()
-      else if (error instanceof AppendRefused && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
+      if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()
+      else if (error instanceof AppendError && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
       throw error
     }
   }
 
-  /** Ends a producer's transaction here; a repeated marker is harmless. Throws AppendRefused, DiskError. */
+  /** Ends a producer's transaction here; a repeated marker is harmless. Throws AppendError, DiskError. */
   appendMarker(marker: EndMarker): Appended {
     const { log, watermark } = this.replica
     const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
     if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
       // A late duplicate: the open transaction is the next one, which began with this epoch.
-      throw new AppendRefused('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
+      throw new AppendError('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
     }
-    const appended = this.appendOwn(buildEndMarker(marker))
+    const appended = this.appendInternal(buildEndMarker(marker))
     if (firstOffset >= 0) watermark.markerAppended(firstOffset, appended.lastOffset)
     return appended
   }
 
-  /** Appends a batch that this broker has built. Throws AppendRefused, DiskError. */
-  appendOwn(batch: Buffer, admission?: number): Appended {
+  /** Appends a batch that this broker has built. Throws AppendError, DiskError. */
+  appendInternal(batch: Buffer, admission?: number): Appended {
     const { log, settings } = this.replica
     const options = {
       leaderEpoch: this.epoch,
@@ -352,7 +352,7 @@ export class Leadership {
 
   /** Whole batches that are committed, from the one that holds `fromOffset`. Throws OffsetOutOfRange. */
   read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
-    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+    return this.replica.read({ ...options, untilOffset: this.replica.readableEndOffset(isolation) })
   }
 
   watch(watcher: FetchWatcher): void {
@@ -387,7 +387,7 @@ export class Leadership {
   }
 
   /** Fails all current and future waiters with `error`. */
-  end(error: NotLed): void {
+  end(error: NotLeaderError): void {
     this.#endedBy = error
     this.replica.detachLeader()
     this.#commits.end(error)

@@ -29,7 +29,7 @@ export function isVerified({ log, wasInIsr }: Replica): boolean {
 }
 
 function conditionOf(replica: Replica): LogCondition {
-  if (replica.isDamaged) return 'damaged'
+  if (replica.needsRepair) return 'damaged'
   return isVerified(replica) ? 'verified' : 'intact'
 }
 

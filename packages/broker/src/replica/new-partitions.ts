@@ -1,7 +1,7 @@
 // Creates the directories of new partitions, many at a time, before the partitions are opened.
 
 import { DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
-import { inStep } from '@streambus/base/scheduling'
+import { runInLockstep } from '@streambus/base/scheduling'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
@@ -62,7 +62,7 @@ export class NewPartitions {
 
   async #createIn(wanted: readonly NewPartition[], created: string[]): Promise<void> {
     const { disk, clock } = this.#options
-    await inStep(
+    await runInLockstep(
       clock,
       wanted.map(each => this.#create(each, created))
     )

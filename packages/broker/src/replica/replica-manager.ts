@@ -6,7 +6,7 @@ import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } fro
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
-import type { NotLed } from './commit-queue.ts'
+import type { NotLeaderError } from './commit-queue.ts'
 import { nextRepairStep, type RepairStep } from './corruption.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
@@ -30,7 +30,7 @@ import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 
 export type { ReplicationHost }
 
-export interface PartitionSetOptions
+export interface ReplicaManagerOptions
   extends ReplicaOpenerOptions,
     Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
   readonly probe: PartitionProbe
@@ -58,12 +58,12 @@ interface CorruptLog {
   report?: LogReport
 }
 
-export class PartitionSet {
+export class ReplicaManager {
   /** The fsyncs of logs that were recovered after a crash. */
-  readonly lateSyncs: RecoverySyncs
+  readonly recoverySyncs: RecoverySyncs
   /** Called when partitions may have come online without a metadata change. */
   onReopened: (() => void) | null = null
-  readonly #options: PartitionSetOptions
+  readonly #options: ReplicaManagerOptions
   readonly #byName = new Map<string, TopicEntry>()
   readonly #byId = new Map<string, TopicEntry>()
   /** Ids of topics with partitions that could not be opened for lack of disk space. */
@@ -80,7 +80,7 @@ export class PartitionSet {
   #image: MetadataImage | null = null
   #isClosed = false
 
-  constructor(options: PartitionSetOptions) {
+  constructor(options: ReplicaManagerOptions) {
     this.#options = options
     this.#newPartitions = new NewPartitions(options)
     this.#remover = new ReplicaRemover(options)
@@ -89,7 +89,7 @@ export class PartitionSet {
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }
     this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
-    this.lateSyncs = this.#opener.recoverySyncs
+    this.recoverySyncs = this.#opener.recoverySyncs
   }
 
   find(topic: string, index: number): Replica | undefined {
@@ -100,12 +100,12 @@ export class PartitionSet {
    * The partition's leadership, or the error if this broker is not its leader. `epoch`: the leader epoch that the
    * client knows (KIP-320); −1 skips the check.
    */
-  leader(topic: string, index: number, epoch = -1): Leadership | NotLed {
+  leader(topic: string, index: number, epoch = -1): Leadership | NotLeaderError {
     const entry = this.#byName.get(topic)
     return entry === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : leaderIn(entry, index, epoch)
   }
 
-  leaderById(topicId: string, index: number, epoch = -1): Leadership | NotLed {
+  leaderById(topicId: string, index: number, epoch = -1): Leadership | NotLeaderError {
     const entry = this.#byId.get(topicId)
     return entry === undefined ? 'UNKNOWN_TOPIC_ID' : leaderIn(entry, index, epoch)
   }
@@ -115,7 +115,7 @@ export class PartitionSet {
   }
 
   /** The local follower of a partition, for consumers that fetch from the nearest replica. */
-  copy(topic: string, index: number, epoch = -1): FollowerReader | NotLed {
+  followerReader(topic: string, index: number, epoch = -1): FollowerReader | NotLeaderError {
     const hosted = this.#byName.get(topic)?.partitions[index]
     if (hosted == null || hosted.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
     if (epoch >= 0 && epoch < hosted.followedEpoch) return 'FENCED_LEADER_EPOCH'
@@ -164,7 +164,7 @@ export class PartitionSet {
   }
 
   /** Replicated partitions whose local log is corrupt. */
-  *damaged(): IterableIterator<CorruptPartition> {
+  *corruptPartitions(): IterableIterator<CorruptPartition> {
     for (const [key, { topicId, index }] of this.#corrupt) {
       const entry = this.#byId.get(topicId)
       const hosted = entry?.partitions[index]
@@ -204,7 +204,7 @@ export class PartitionSet {
 
   /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
   resetCorruptReplicas(): void {
-    for (const { topicId, image, step } of this.damaged()) {
+    for (const { topicId, image, step } of this.corruptPartitions()) {
       if (step === 'replace') this.#resetReplica(this.#byId.get(topicId) as TopicEntry, image)
     }
   }
@@ -247,7 +247,7 @@ export class PartitionSet {
   }
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
-  follow(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
+  applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     const created = this.#newPartitions.create(image, topics, (topic, index) => this.#isAssigned(topic, index))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return created === null ? apply() : created.then(apply).then(() => {})
@@ -302,7 +302,7 @@ export class PartitionSet {
    * Deletes or quarantines directories that belong to no topic, and resumes interrupted deletions. Called once at
    * startup, after `apply`. Each step handles one partition.
    */
-  straySteps(image: MetadataImage): Generator<void, void> {
+  cleanUpDirectories(image: MetadataImage): Generator<void, void> {
     return this.#remover.cleanUpDirectories(image, (topic, index) => this.#isAssigned(topic, index))
   }
 
@@ -493,7 +493,7 @@ export class PartitionSet {
     return paths
   }
 
-  #close(hosted: HostedPartition, error: NotLed): void {
+  #close(hosted: HostedPartition, error: NotLeaderError): void {
     const { replica, leadership } = hosted
     endFollowerReader(hosted, error)
     this.#opener.forget(replica)
@@ -505,7 +505,11 @@ export class PartitionSet {
 }
 
 /** `epoch`: the leader epoch that the client knows (KIP-320); −1 skips the check. */
-function leaderIn({ partitions, partitionCount }: TopicEntry, index: number, epoch: number): Leadership | NotLed {
+function leaderIn(
+  { partitions, partitionCount }: TopicEntry,
+  index: number,
+  epoch: number
+): Leadership | NotLeaderError {
   const hosted = partitions[index]
   if (hosted === undefined)
     return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'

@@ -6,7 +6,7 @@ import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { rejectThresholdBytes } from './log-dirs/space-watch.ts'
 import { findMarkers, markerPath, setAside } from './partition-files.ts'
 import type { Replica } from './replica.ts'
-import type { PartitionSet } from './replica-manager.ts'
+import type { ReplicaManager } from './replica-manager.ts'
 import type { DirectorySwitch } from './switch-directory.ts'
 
 /** The switch blocks the event loop while it copies and fsyncs the rest, which is at most this much. */
@@ -22,7 +22,7 @@ export interface ReplicaMoverOptions {
   readonly disk: Disk
   readonly nodeId: number
   readonly image: MetadataImage
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
   readonly idOf: (directory: LogDirectory) => string
   readonly stateOf: (directory: LogDirectory) => DirectoryState
@@ -200,7 +200,7 @@ export class ReplicaMover {
     const fail = (code: string, message: string): never => {
       throw new DiskError({ code, operation: 'move', path: target.path, message })
     }
-    if (replica.isDamaged || replica.log.isFailed) fail('EIO', 'the log is corrupt: move it once it is repaired')
+    if (replica.needsRepair || replica.log.isFailed) fail('EIO', 'the log is corrupt: move it once it is repaired')
     const isTooSmall = neededBytes > 0 && this.#usableBytes(target) < neededBytes
     if (isTooSmall || stateOf(target).isOutOfSpace) fail('ENOSPC', `${target.path} has too little free space`)
   }

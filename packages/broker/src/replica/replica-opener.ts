@@ -44,7 +44,7 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly onFatal: (error: DiskError) => void
   /** A random number from 0 to 1, drawn per log, that spreads time-based segment rolls. */
   readonly jitterShare: () => number
-  /** The caller awaits `lateSyncs`. Default: a log is fsynced before it is open. */
+  /** The caller awaits `recoverySyncs`. Default: a log is fsynced before it is open. */
   readonly syncsLater?: boolean
   /** Retention may have new segments to delete. Default: the next retention check finds them. */
   readonly onDeletable?: (replica: Replica) => void
@@ -159,7 +159,7 @@ export class ReplicaOpener {
   completeMove(replica: Replica, logDir: LogDirectory, log: Log): void {
     this.forget(replica)
     this.#byDirectory.get(logDir)?.add(replica)
-    replica.continueIn(log, this.#options.stateOf(logDir))
+    replica.replaceLog(log, this.#options.stateOf(logDir))
   }
 
   /** The log directory that holds `replica`; undefined if the replica is closed. */
@@ -299,7 +299,7 @@ export class RecoverySyncs {
   }
 
   /** Resolves when all logs are durable. A failed fsync is fatal. */
-  async over(): Promise<void> {
+  async whenDurable(): Promise<void> {
     for (;;) {
       for (const log of this.#logs) if (log.durableEndOffset >= log.logEndOffset) this.#logs.delete(log)
       if (this.#logs.size === 0) return

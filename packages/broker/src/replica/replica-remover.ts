@@ -1,7 +1,7 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
 import { parentOf, type Timer } from '@streambus/base'
-import { SlicedWork } from '@streambus/base/scheduling'
+import { BackgroundTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
@@ -88,12 +88,12 @@ export class ReplicaRemover {
   quarantine(entry: TopicEntry, index: number, paths: readonly string[]): void {
     this.#forgetCleanerOffset(entry, index)
     for (const { soleReplicas, ballast } of this.#options.directories) {
-      ballast.withRoom(() => soleReplicas.remove({ topicId: entry.id, index }))
+      ballast.withReserve(() => soleReplicas.remove({ topicId: entry.id, index }))
     }
     for (const path of paths) this.#options.onStray(this.#rename(path, entry.id, 'stray'))
   }
 
-  /** See PartitionSet.cleanUpDirectories. */
+  /** See ReplicaManager.cleanUpDirectories. */
   *cleanUpDirectories(image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
     const { disk, directories } = this.#options
     for (const directory of directories) {
@@ -160,13 +160,13 @@ const SYNC_DELETE_FILES_MAX = 32
  */
 class DeletedPartitions {
   readonly #options: ReplicaOpenerOptions
-  readonly #sliced: SlicedWork
+  readonly #sliced: BackgroundTasks
   readonly #remaining = new Map<string, string>()
   #timer: Timer | null = null
 
   constructor(options: ReplicaOpenerOptions) {
     this.#options = options
-    this.#sliced = new SlicedWork({
+    this.#sliced = new BackgroundTasks({
       clock: options.clock,
       onError(error) {
         throw error

@@ -21,7 +21,7 @@ interface RecordDeletion {
 }
 
 export abstract class ReplicaState {
-  #isAlone = true
+  #isSoleReplica = true
   #isLeader = true
   #isInIsr = true
   #wasInIsr = false
@@ -38,8 +38,8 @@ export abstract class ReplicaState {
   #pin: ReplicaPin | null = null
 
   /** No other broker has a replica of this partition. */
-  get isAlone(): boolean {
-    return this.#isAlone
+  get isSoleReplica(): boolean {
+    return this.#isSoleReplica
   }
 
   get isLeader(): boolean {
@@ -110,7 +110,7 @@ export abstract class ReplicaState {
 
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
-    this.#isAlone = roles.replicas.length === 1
+    this.#isSoleReplica = roles.replicas.length === 1
     this.#isLeader = roles.leader === nodeId
     this.#isAdding = roles.adding?.includes(nodeId) === true
     this.#hasOtherIsrMember = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)

@@ -119,7 +119,7 @@ export class Replica extends ReplicaState {
     options.log.onDurable(() => this.#onDurable?.())
   }
 
-  /** `continueIn` replaces the log and `directory`: do not keep either across turns of the event loop. */
+  /** `replaceLog` replaces the log and `directory`: do not keep either across turns of the event loop. */
   get log(): Log {
     return this.#log
   }
@@ -133,8 +133,8 @@ export class Replica extends ReplicaState {
     return this.#remote
   }
 
-  /** The last corruption that was found; see `isDamaged`. */
-  get damage(): Error | null {
+  /** The last corruption that was found; see `needsRepair`. */
+  get corruption(): Error | null {
     return this.#corruption
   }
 
@@ -149,9 +149,9 @@ export class Replica extends ReplicaState {
 
   /** The replica's row in the checkpoints of its log directory. */
   get checkpoint(): CheckpointedLog {
-    const { topic, index: partition, log, isAlone, highWatermark } = this
+    const { topic, index: partition, log, isSoleReplica, highWatermark } = this
     const { recoveryPoint, logStartOffset } = log
-    return { topic, partition, recoveryPoint, logStartOffset, ...(isAlone ? null : { highWatermark }) }
+    return { topic, partition, recoveryPoint, logStartOffset, ...(isSoleReplica ? null : { highWatermark }) }
   }
 
   /** Notifies a Leadership when an fsync completes and when the log start moves. */
@@ -165,7 +165,7 @@ export class Replica extends ReplicaState {
     this.#onLogStart = null
   }
 
-  /** Notifies a Following when an fsync completes. */
+  /** Notifies a FollowerFetchState when an fsync completes. */
   attachFollower(onDurable: () => void): void {
     this.#onDurable = onDurable
   }
@@ -185,7 +185,7 @@ export class Replica extends ReplicaState {
   }
 
   /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
-  continueIn(log: Log, directory: DirectoryState): void {
+  replaceLog(log: Log, directory: DirectoryState): void {
     mark('a replica moves to another log directory')
     const { logStartOffset } = this.#log
     this.#log = log
@@ -194,7 +194,7 @@ export class Replica extends ReplicaState {
     this.#counts = null
     this.#countsWithAborted = null
     log.onDurable(() => this.#onDurable?.())
-    if (!this.isAlone) this.watchCorruption()
+    if (!this.isSoleReplica) this.watchCorruption()
     // A DeleteRecords request had already stored its log start.
     if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
     // Closing the old log has fsynced it.
@@ -211,7 +211,7 @@ export class Replica extends ReplicaState {
 
   /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
   get purgeLimit(): number {
-    const limit = this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset
+    const limit = this.isSoleReplica ? Number.POSITIVE_INFINITY : this.replicatedOffset
     return Math.min(limit, this.pin?.purgeLimit ?? limit)
   }
 
@@ -254,29 +254,29 @@ export class Replica extends ReplicaState {
   }
 
   /** The retained part of the log is corrupt, or must be resynced as if it were. */
-  get isDamaged(): boolean {
+  get needsRepair(): boolean {
     return this.#log.logStartOffset < this.#corruptUntilOffset
   }
 
   get isCorrupt(): boolean {
-    return this.isDamaged && this.#corruption !== null
+    return this.needsRepair && this.#corruption !== null
   }
 
   /** A withdrawal from the ISR is final, even if retention deletes the corrupt records afterwards. */
   get needsResync(): boolean {
-    return this.isDamaged || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
+    return this.needsRepair || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
   }
 
   /** Applies the partition's metadata and, if there are other replicas, starts the repair of lost ranges. */
   override updateRoles(roles: PartitionImage, nodeId: number): void {
     super.updateRoles(roles, nodeId)
-    if (this.isAlone) return
+    if (this.isSoleReplica) return
     this.watchCorruption()
     const lost = this.#log.lostRanges.at(-1)
-    if (lost === undefined || this.isDamaged) return
+    if (lost === undefined || this.needsRepair) return
     const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
     // When the first segment is lost, the log start has already passed the range.
-    this.damaged(error, Math.max(lost.untilOffset, this.#log.logStartOffset + 1))
+    this.markCorrupt(error, Math.max(lost.untilOffset, this.#log.logStartOffset + 1))
   }
 
   /**
@@ -284,14 +284,14 @@ export class Replica extends ReplicaState {
    * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
    */
   watchCorruption(): void {
-    this.#log.watchDamage((error, endOffset) => {
-      this.damaged(error, endOffset)
-      return !this.isAlone
+    this.#log.onCorruption((error, endOffset) => {
+      this.markCorrupt(error, endOffset)
+      return !this.isSoleReplica
     })
   }
 
   /** Records corruption below `endOffset`. */
-  damaged(error: Error, endOffset: number): void {
+  markCorrupt(error: Error, endOffset: number): void {
     this.#corruption = error
     this.markForResync(endOffset)
   }
@@ -314,7 +314,7 @@ export class Replica extends ReplicaState {
   get #repairableRanges(): readonly LostRange[] {
     const { lostRanges } = this.#log
     if (lostRanges.length === 0) return lostRanges
-    return this.isAlone ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
+    return this.isSoleReplica ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
   }
 
   /**
@@ -379,7 +379,7 @@ export class Replica extends ReplicaState {
   }
 
   /** The offset at which a consumer's read ends. */
-  endFor(isolation: Isolation): number {
+  readableEndOffset(isolation: Isolation): number {
     return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
   }
 
@@ -392,10 +392,10 @@ export class Replica extends ReplicaState {
     this.#onDeletable()
   }
 
-  /** Appends what the leader of `leaderEpoch` has sent. Throws AppendRefused; see Log. */
+  /** Appends what the leader of `leaderEpoch` has sent. Throws AppendError; see Log. */
   appendAsFollower(batches: Buffer, leaderEpoch: number): void {
     this.#resetToBatchStart(batches)
-    this.#log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
+    this.#log.appendAsFollower(batches, leaderEpoch, (firstOffset, markerOffset) => {
       if (firstOffset >= 0) this.watermark.markerAppended(firstOffset, markerOffset)
     })
   }
@@ -426,7 +426,7 @@ export class Replica extends ReplicaState {
   }
 
   /** Adopts the leader's high watermark, up to the local log end. */
-  commitFollowed(offset: number): void {
+  updateHighWatermark(offset: number): void {
     const { logEndOffset } = this.#log
     if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.#onCommitted?.()
   }
@@ -474,7 +474,7 @@ export class Replica extends ReplicaState {
   #recordsDeleted(): void {
     this.#logStartMoved()
     // A replica that forgot the deletion could still be elected, and would serve the records again.
-    if (!this.isAlone) this.#log.copyLogStart()
+    if (!this.isSoleReplica) this.#log.copyLogStart()
     this.#onDeletable()
   }
 
@@ -482,7 +482,7 @@ export class Replica extends ReplicaState {
    * Deletes expired segments, one per step, and rolls the active one if it is due. Stops on a stalled disk. `nowMs` is
    * the retention clock's time. Throws DiskError.
    */
-  *retain(nowMs: number): Generator<void, void> {
+  *applyRetention(nowMs: number): Generator<void, void> {
     if (this.#remote !== null) yield* this.#followRemoteStart(this.#remote)
     while (!this.#directory.isStalled && this.#retainStep(nowMs)) yield
     if (this.#directory.isStalled) return
@@ -521,7 +521,7 @@ export class Replica extends ReplicaState {
       return this.#log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
-      if (!this.isAlone) this.damaged(error, this.#log.logEndOffset)
+      if (!this.isSoleReplica) this.markCorrupt(error, this.#log.logEndOffset)
       return false
     } finally {
       if (this.#log.logStartOffset !== logStartOffset) this.#logStartMoved()

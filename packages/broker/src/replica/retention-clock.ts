@@ -1,14 +1,14 @@
 // The clock that retention uses: it ignores forward jumps of the wall clock until they have lasted.
 import { type Clock, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
-/** A jump is accepted at most `patienceMs / TIME_BUCKETS` late. */
+/** A jump is accepted at most `confirmMs / TIME_BUCKETS` late. */
 const TIME_BUCKETS = 64
 
 export interface RetentionClockLimits {
   /** A larger forward jump is accepted only after it has lasted. */
   readonly jumpMs: number
   /** How long a jump must last; 0: the wall clock is always trusted. */
-  readonly patienceMs: number
+  readonly confirmMs: number
 }
 
 /** `off`: a forward jump between two runs, caused by downtime or by a wrong clock. */
@@ -18,7 +18,7 @@ export interface RetentionClockProbe {
   /** Called once per jump of more than `jumpMs`, with the actual and the expected wall time. */
   stepped(direction: ClockStep, wallMs: number, expectedMs: number): void
   /** A forward jump has lasted or was reverted, so the wall clock is trusted again. */
-  believed(wallMs: number): void
+  trusted(wallMs: number): void
   /** How far this clock is behind the wall clock, at every reading. */
   behind(behindMs: number): void
 }
@@ -76,13 +76,13 @@ export class RetentionClock {
    */
   nowMs(): number {
     const { clock, limits, probe, agreedMs = ms => ms } = this.#options
-    const { jumpMs, patienceMs } = limits()
+    const { jumpMs, confirmMs } = limits()
     const atMs = clock.monotonicMs()
     const ownMs = clock.wallMs()
     const wallMs = agreedMs(ownMs)
     const offsetMs = wallMs - atMs
     const expectedMs = Math.floor((this.#acceptedOffsetMs ?? this.#begin(offsetMs)) + atMs)
-    this.#read(offsetMs, atMs, patienceMs)
+    this.#read(offsetMs, atMs, confirmMs)
     const trustedOffsetMs = this.#floors[0]?.offsetMs ?? offsetMs
     const wasAhead = this.#isAhead
     this.#isAhead = offsetMs - trustedOffsetMs > jumpMs
@@ -99,7 +99,7 @@ export class RetentionClock {
       probe.stepped('forward', wallMs, Math.floor(lastOffsetMs + atMs))
     }
     if (expectedMs - wallMs > jumpMs) probe.stepped('backward', wallMs, expectedMs)
-    else if (wasAhead && !this.#isAhead) probe.believed(wallMs)
+    else if (wasAhead && !this.#isAhead) probe.trusted(wallMs)
     probe.behind(ownMs - nowMs)
     return nowMs
   }
@@ -110,7 +110,7 @@ export class RetentionClock {
     return offsetMs
   }
 
-  #read(offsetMs: number, atMs: number, patienceMs: number): void {
+  #read(offsetMs: number, atMs: number, confirmMs: number): void {
     const floors = this.#floors
     let sinceMs = atMs
     for (let last = floors.at(-1); last !== undefined && last.offsetMs >= offsetMs; last = floors.at(-1)) {
@@ -119,10 +119,10 @@ export class RetentionClock {
     }
     const last = floors.at(-1)
     // A higher floor soon after the last one is skipped to save memory. The last one then applies a little longer.
-    if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= patienceMs / TIME_BUCKETS) {
+    if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= confirmMs / TIME_BUCKETS) {
       floors.push({ sinceMs, offsetMs })
     }
-    for (let next = floors[1]; next !== undefined && next.sinceMs <= atMs - patienceMs; next = floors[1]) floors.shift()
+    for (let next = floors[1]; next !== undefined && next.sinceMs <= atMs - confirmMs; next = floors[1]) floors.shift()
   }
 }
 

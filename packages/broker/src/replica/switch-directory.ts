@@ -1,6 +1,6 @@
 // The last step of a move between log directories: the copy replaces the log, in an order that is safe in a crash.
 import { type Disk, DiskError } from '@streambus/base'
-import { isShortage, isUnreadable, type Log, type LogCopy, type LogDirectory } from '@streambus/storage-log'
+import { isResourceExhausted, isUnreadable, type Log, type LogCopy, type LogDirectory } from '@streambus/storage-log'
 import { markerPath, setAside } from './partition-files.ts'
 import type { Replica } from './replica.ts'
 import type { ReplicaOpener } from './replica-opener.ts'
@@ -40,10 +40,10 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
     }
     return moved
   }
-  const aside = source.ballast.withRoom(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
+  const aside = source.ballast.withReserve(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
   disk.syncDirectory(source.path)
   opener.completeMove(replica, target, moved)
-  if (replica.isAlone) target.soleReplicas.add(replica)
+  if (replica.isSoleReplica) target.soleReplicas.add(replica)
   remover.deleteLater(aside, replica.topicId)
   return null
 }
@@ -54,11 +54,12 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
  */
 function closeDurably(log: Log, { ballast }: LogDirectory): boolean {
   try {
-    ballast.withRoom(() => log.closeClean())
+    ballast.withReserve(() => log.closeClean())
     return true
   } catch (error) {
     log.closeUnclean()
-    if (error instanceof DiskError && isShortage(error) && log.durableEndOffset === log.logEndOffset) return false
+    if (error instanceof DiskError && isResourceExhausted(error) && log.durableEndOffset === log.logEndOffset)
+      return false
     throw error
   }
 }
@@ -71,7 +72,7 @@ function openCopy({ replica, source, target, copy }: DirectorySwitch, host: Swit
   try {
     copy.finish()
     target.adoptCheckpoints(replica.checkpoint, source.firstDirtyOffsetOf(topic, index))
-    source.ballast.withRoom(() => disk.makeDirectory(markerPath(log.directory, topicId, 'moved')))
+    source.ballast.withReserve(() => disk.makeDirectory(markerPath(log.directory, topicId, 'moved')))
     disk.syncDirectory(source.path)
     disk.rename(copy.directory, path)
     isRenamed = true

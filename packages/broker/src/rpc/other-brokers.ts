@@ -6,7 +6,7 @@ export interface OtherBrokers {
   /** The other broker that leads a partition. Null: this broker leads it, or it has no leader. */
   leaderOf(topic: string, index: number): number | null
   /** Calls one of another broker's `Services`. Rejects with CoordinatorError, also if the broker is unreachable. */
-  ask(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>
+  call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>
 }
 
 /** RPC handlers by name. Arguments and responses are plain data. */
@@ -18,6 +18,6 @@ export function servicesOf(handlers: Partial<RpcHandlers>): Services {
 
 export const NO_OTHER_BROKERS: OtherBrokers = {
   leaderOf: () => null,
-  ask: brokerId =>
+  call: brokerId =>
     Promise.reject(new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `this cluster has no broker ${brokerId}`))
 }

@@ -462,6 +462,6 @@ interface Served<Name extends RpcName> {
 export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: Served<Name>['handle'] }
 
 /** The handshake request for another broker on this machine to release its unused inter-broker port. */
-export const PORT_WANTED = 'port'
+export const RELEASE_PORT_REQUEST = 'port'
 /** The response of a broker that has no peers and was not explicitly configured with that port. */
-export const PORT_GIVEN = 'it is free'
+export const PORT_RELEASED_RESPONSE = 'it is free'

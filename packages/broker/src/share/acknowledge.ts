@@ -22,7 +22,10 @@ export function invalidRequest(message: string): ShareError {
 }
 
 /** Validates the batches without regard to the share partition's state. Returns null if they are valid. */
-export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: boolean): ShareError | null {
+export function validateAcknowledgements(
+  batches: readonly AcknowledgementBatch[],
+  mayRenew: boolean
+): ShareError | null {
   let previousOffset = Number.NEGATIVE_INFINITY
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     const range = `offsets ${firstOffset} to ${lastOffset}`

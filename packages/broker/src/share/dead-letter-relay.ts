@@ -8,7 +8,7 @@ import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopi
 import type { DeliveryState } from './delivery-state.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 import type { ShareLogReader } from './share-log-reader.ts'
-import type { QueueName, QueueProbe } from './share-probe.ts'
+import type { SharePartitionName, SharePartitionProbe } from './share-probe.ts'
 
 const LETTERS_MAX = 500
 const LETTER_BYTES_MAX = 1024 * 1024
@@ -21,12 +21,12 @@ interface Letters {
 }
 
 export interface DeadLetterRelayOptions {
-  readonly name: QueueName
+  readonly name: SharePartitionName
   readonly delivery: DeliveryState
   readonly log: ShareLogReader
   readonly sink: DeadLetterSink
   readonly clock: Clock
-  readonly probe: QueueProbe
+  readonly probe: SharePartitionProbe
   /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
   /** Called after each round, which may have finished records. */

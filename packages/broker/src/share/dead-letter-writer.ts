@@ -15,7 +15,7 @@ import { asOutcome, DataAccessError } from '../partition-access/partition-access
 import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
-import type { QueueName } from './share-probe.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
 /** The size of a batch of several letters, if max.message.bytes is no lower. */
 const BATCH_BYTES_MAX = 1024 * 1024
@@ -60,7 +60,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     this.#options = options
   }
 
-  async write(sharePartition: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
+  async write(sharePartition: SharePartitionName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
     const { controller, settings } = this.#options
     const group = shareGroupSettings(controller.image.configsOf('group', sharePartition.groupId), settings())
     const name = group.deadLetterTopic
@@ -88,13 +88,13 @@ export class DeadLetterWriter implements DeadLetterSink {
   }
 
   /** One target partition for each source partition keeps its letters in order, so there is no fallback to another. */
-  async #targetOf(name: string, sharePartition: QueueName): Promise<Target> {
+  async #targetOf(name: string, sharePartition: SharePartitionName): Promise<Target> {
     const { partitions, configs } = await deadLetterTopic(this.#options, name, sharePartition.topic)
     const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
     return { topic: name, partition: sharePartition.partition % partitions.length, maxMessageBytes }
   }
 
-  #entryOf(letter: DeadLetter, { groupId, topic, partition }: QueueName, isCopied: boolean): Entry {
+  #entryOf(letter: DeadLetter, { groupId, topic, partition }: SharePartitionName, isCopied: boolean): Entry {
     const { record: original, deliveryCount, cause } = letter
     const source = this.#options.controller.image.topicByName(topic)
     const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null

@@ -1,6 +1,6 @@
 // The interface through which a share partition writes dead letters.
 import type { BatchRecord } from '@streambus/protocol/records'
-import type { QueueName } from './share-probe.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
 export type ArchiveCause = 'rejected' | 'exhausted' | 'invalid_delay'
 
@@ -18,5 +18,5 @@ export interface DeadLetterSink {
    * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is
    * durable, else why it is not. Never rejects.
    */
-  write(sharePartition: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
+  write(sharePartition: SharePartitionName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
 }

@@ -7,7 +7,7 @@ import type { ArchiveCause } from './dead-letter.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 import { InFlightTable } from './in-flight-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
-import type { JobOutcome, QueueProbe, QueueStats, RetryCause } from './share-probe.ts'
+import type { RecordOutcome, RetryCause, SharePartitionProbe, SharePartitionStats } from './share-probe.ts'
 
 /** Limits the records that one `advance` makes available, or one `deleteBelow` removes. */
 const STEP_RECORDS_MAX = 10_000
@@ -26,7 +26,7 @@ export interface DeliveryStateOptions {
   /** `isKeyOrdered` must not change. */
   readonly settings: () => ShareGroupSettings
   readonly prng: Prng
-  readonly probe: QueueProbe
+  readonly probe: SharePartitionProbe
 }
 
 /**
@@ -153,7 +153,7 @@ export class DeliveryState {
   }
 
   /** Removes an acquired or archiving record from the in-flight state. */
-  finish(record: InFlightRecord, outcome: JobOutcome): void {
+  finish(record: InFlightRecord, outcome: RecordOutcome): void {
     this.#locks.delete(record.offset)
     this.#archiving.delete(record.offset)
     this.table.delete(record)
@@ -230,7 +230,7 @@ export class DeliveryState {
     this.nextOffset = logStartOffset
   }
 
-  stats(): QueueStats {
+  stats(): SharePartitionStats {
     const [firstArchiving = -1] = this.#archiving
     const oldest = [
       ...this.#available.top(AGE_SAMPLE_MAX),

@@ -14,7 +14,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import { fingerprint, type InFlightRecord } from './in-flight-record.ts'
 import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
-import type { QueueProbe } from './share-probe.ts'
+import type { SharePartitionProbe } from './share-probe.ts'
 
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
 const WORK_BYTES_MAX = 4 * 1024 * 1024
@@ -29,16 +29,16 @@ const DROPS_MAX = 1_000
 
 /** The acquiring member, and the remaining capacity of its ShareFetch response. */
 export interface AcquireRequest {
-  readonly holder: number
+  readonly memberHash: number
   readonly recordsMax: number
   readonly bytesMax: number
   /** The response has no records yet, so one record may exceed `bytesMax` (KIP-74). */
   readonly isFirst: boolean
 }
 
-export interface Grant extends AcquiredRecords {
+export interface Acquisition extends AcquiredRecords {
   /** This is the record's last delivery attempt, so the response must have no other records. */
-  readonly isAlone: boolean
+  readonly isLastAttempt: boolean
 }
 
 export interface DispatcherOptions {
@@ -46,7 +46,7 @@ export interface DispatcherOptions {
   readonly log: ShareLogReader
   readonly replica: Replica
   readonly settings: () => ShareGroupSettings
-  readonly probe: QueueProbe
+  readonly probe: SharePartitionProbe
 }
 
 /** Methods throw log read errors (see `isUnreadable`), in which case no record was acquired. */
@@ -60,7 +60,7 @@ export class Dispatcher {
   /** The end of the records that the group may read. */
   get endOffset(): number {
     const { replica, settings } = this.#options
-    return replica.endFor(settings().isReadCommitted ? 'committed' : 'uncommitted')
+    return replica.readableEndOffset(settings().isReadCommitted ? 'committed' : 'uncommitted')
   }
 
   get canScan(): boolean {
@@ -75,7 +75,7 @@ export class Dispatcher {
   }
 
   /** Acquires at most this member's fair share of the backlog and of the record lock limit. */
-  acquire(request: AcquireRequest, memberCount: number): Grant | null {
+  acquire(request: AcquireRequest, memberCount: number): Acquisition | null {
     const { delivery, settings } = this.#options
     const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
     const countMax = Math.min(request.recordsMax, locksMax - delivery.lockCount, Math.ceil(locksMax / memberCount))
@@ -143,7 +143,7 @@ export class Dispatcher {
     }
   }
 
-  #acquireAvailable({ holder: memberHash, bytesMax, isFirst }: AcquireRequest, share: number): Grant | null {
+  #acquireAvailable({ memberHash, bytesMax, isFirst }: AcquireRequest, share: number): Acquisition | null {
     const { delivery, log, settings } = this.#options
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
@@ -168,7 +168,7 @@ export class Dispatcher {
       countMax = allowed
       isAlone = isLastAttempt
     }
-    return acquired.count === 0 ? null : { ...acquired.finish(), isAlone }
+    return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: isAlone }
   }
 
   /** If records are already acquired, a read error is deferred to the next request. */

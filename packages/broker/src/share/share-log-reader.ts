@@ -1,8 +1,8 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
 import {
-  BatchRefused,
   computeCrc,
   IndexedBatch,
+  InvalidRecordError,
   isControl,
   isTransactional,
   MalformedRecords,
@@ -152,7 +152,7 @@ export class ShareLogReader {
       this.bytesRead += batch.extraBytes
       return batch
     } catch (error) {
-      if (!(error instanceof MalformedRecords || error instanceof BatchRefused)) throw error
+      if (!(error instanceof MalformedRecords || error instanceof InvalidRecordError)) throw error
       this.#cache.evict(window)
       throw this.#corrupt(error.message, readLastOffset(bytes, 0) + 1)
     }
@@ -168,7 +168,8 @@ export class ShareLogReader {
       way: `Unless another replica has it, ${deletionRemedy(endOffset)}`
     })
     // A resync does not replace a remote segment.
-    if (!replica.isAlone && endOffset > replica.log.logStartOffset) replica.damaged(error, replica.log.logEndOffset)
+    if (!replica.isSoleReplica && endOffset > replica.log.logStartOffset)
+      replica.markCorrupt(error, replica.log.logEndOffset)
     return error
   }
 }

@@ -15,9 +15,9 @@ import { type AcknowledgementBatch, acknowledge, type ShareError } from './ackno
 import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
 import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
-import { type AcquireRequest, Dispatcher, type Grant } from './dispatcher.ts'
+import { type AcquireRequest, type Acquisition, Dispatcher } from './dispatcher.ts'
 import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
-import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
+import type { SharePartitionProbe, SharePartitionStats, ShareProbe } from './share-probe.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
 
@@ -49,7 +49,7 @@ export interface SharePartitionOptions {
 }
 
 /** A parked ShareFetch request. */
-export interface JobWaiter {
+export interface ShareFetchWaiter {
   /** The partition may have records, or has closed. */
   wake(partition: SharePartition): void
 }
@@ -62,16 +62,16 @@ export class SharePartition {
   /** Resolves when the share partition is loaded or closed. */
   readonly settled: Promise<void>
   /** The share sessions that fetch this partition, one per member. */
-  readonly workers = new Set<object>()
+  readonly sessions = new Set<object>()
   readonly #options: SharePartitionOptions
   readonly #ownerId: string
-  readonly #probe: QueueProbe
+  readonly #probe: SharePartitionProbe
   readonly #delivery: DeliveryState
   readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
   readonly #relay: DeadLetterRelay
   /** The parked ShareFetch requests, oldest first. */
-  readonly #waiters = new Set<JobWaiter>()
+  readonly #waiters = new Set<ShareFetchWaiter>()
   #settings: ShareGroupSettings
   /** Null until the state is loaded. */
   #writer: StateWriter | null = null
@@ -128,8 +128,8 @@ export class SharePartition {
   }
 
   /** A new member may follow an offset reset, which only a write reveals. */
-  addWorker(session: object): void {
-    this.workers.add(session)
+  addSession(session: object): void {
+    this.sessions.add(session)
     if (this.#writer !== null) void this.commit()
   }
 
@@ -146,10 +146,10 @@ export class SharePartition {
   }
 
   /** The acquired records must not be sent before `commit` has succeeded. */
-  acquire(request: AcquireRequest): Grant | ShareError | null {
+  acquire(request: AcquireRequest): Acquisition | ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const dispatcher = this.#dispatcher
-    const memberCount = Math.max(1, this.workers.size)
+    const memberCount = Math.max(1, this.sessions.size)
     const acquisition = dispatcher.mayAcquire ? this.#tryRead(() => dispatcher.acquire(request, memberCount)) : null
     if (acquisition !== null && 'count' in acquisition) {
       this.#probe.delivered(acquisition.count)
@@ -187,7 +187,7 @@ export class SharePartition {
   }
 
   /** Call only after loading. Resolves with null if closed. `ownerId` is the owner that the coordinator has stored. */
-  async stats(ownerId: string | null): Promise<QueueStats | null> {
+  async stats(ownerId: string | null): Promise<SharePartitionStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
     this.#usedMs = this.#delivery.now.monotonicMs
@@ -197,12 +197,12 @@ export class SharePartition {
     return this.#delivery.stats()
   }
 
-  wait(waiter: JobWaiter): void {
+  wait(waiter: ShareFetchWaiter): void {
     this.#waiters.add(waiter)
     this.#scheduleWaiters()
   }
 
-  stopWaiting(waiter: JobWaiter): void {
+  stopWaiting(waiter: ShareFetchWaiter): void {
     this.#waiters.delete(waiter)
   }
 
@@ -312,7 +312,7 @@ export class SharePartition {
     this.#timerMs = Number.POSITIVE_INFINITY
     if (!this.#advance()) return
     const { now, lockCount, archiving } = this.#delivery
-    if (this.workers.size + lockCount + archiving.size > 0) this.#usedMs = now.monotonicMs
+    if (this.sessions.size + lockCount + archiving.size > 0) this.#usedMs = now.monotonicMs
     if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
     else this.close(UNLOADED)
   }
@@ -379,7 +379,7 @@ function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGr
 
 function initialOffset(replica: Replica, { offsetReset, isReadCommitted }: ShareGroupSettings): number {
   if (offsetReset === 'earliest') return replica.clientLogStart
-  const endOffset = replica.endFor(isReadCommitted ? 'committed' : 'uncommitted')
+  const endOffset = replica.readableEndOffset(isReadCommitted ? 'committed' : 'uncommitted')
   if (offsetReset === 'latest') return endOffset
   const found = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
   return Math.min(found?.offset ?? endOffset, endOffset)

@@ -2,17 +2,17 @@
 
 import { leaderError } from '../partition-access/local-access.ts'
 import { DataAccessError } from '../partition-access/partition-access.ts'
-import type { NotLed } from '../replica/commit-queue.ts'
+import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { WindowCache } from './share-log-reader.ts'
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
-import type { QueueStats } from './share-probe.ts'
+import type { SharePartitionStats } from './share-probe.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {
-  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly partitions: Pick<ReplicaManager, 'leaderById'>
 }
 
 export class SharePartitions {
@@ -28,7 +28,7 @@ export class SharePartitions {
   }
 
   /** Returns the share partition, and starts loading it if necessary. */
-  open(id: SharePartitionId): SharePartition | NotLed {
+  open(id: SharePartitionId): SharePartition | NotLeaderError {
     const { groupId, topicId, partition } = id
     const leadership = this.#isClosed ? STOPPING.errorName : this.#options.partitions.leaderById(topicId, partition)
     if (typeof leadership === 'string') return leadership
@@ -46,7 +46,7 @@ export class SharePartitions {
   }
 
   /** `ownerId` is the owner that the coordinator has stored. Rejects with DataAccessError. */
-  async stats(id: SharePartitionId, ownerId: string | null): Promise<QueueStats> {
+  async stats(id: SharePartitionId, ownerId: string | null): Promise<SharePartitionStats> {
     // After an offset reset, the first attempt only finds that the loaded state is stale.
     for (let attempt = 1; ; attempt++) {
       const partition = this.open(id)

@@ -1,6 +1,6 @@
 // What share partitions report to metrics and the log.
 
-export interface QueueName {
+export interface SharePartitionName {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
@@ -10,15 +10,15 @@ export interface QueueName {
  * How a record was finished. `discarded`: it was rejected or reached the delivery count limit, and the group has no
  * dead-letter topic. `deleted`: retention, DeleteRecords or compaction removed it first.
  */
-export type JobOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'deleted'
+export type RecordOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'deleted'
 
 /** Why a record will be redelivered. */
 export type RetryCause = 'released' | 'lock_expired' | 'session_closed'
 
 /** The probe of one share partition. */
-export interface QueueProbe {
+export interface SharePartitionProbe {
   delivered(count: number): void
-  finished(outcome: JobOutcome, count: number): void
+  finished(outcome: RecordOutcome, count: number): void
   retried(cause: RetryCause): void
   /** The record is dead-lettered if the group has a dead-letter topic, and otherwise delivered without a delay. */
   invalidDelay(offset: number, problem: string): void
@@ -31,14 +31,14 @@ export interface QueueProbe {
 }
 
 export interface ShareProbe {
-  opened(name: QueueName): QueueProbe
+  opened(name: SharePartitionName): SharePartitionProbe
 }
 
 /**
  * Counts the in-flight records by state; `ready` is KIP-932's Available, and `inFlight` its Acquired. Records from
  * `nextOffset` on have not been read yet.
  */
-export interface QueueStats {
+export interface SharePartitionStats {
   readonly startOffset: number
   readonly nextOffset: number
   readonly ready: number

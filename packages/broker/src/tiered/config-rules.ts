@@ -1,6 +1,6 @@
 // Adds the restrictions of tiered storage to the controller's validation of topic configs.
 import { validateTopicConfigs } from '../config/topic.ts'
-import { refuse } from '../controller/command-queue.ts'
+import { apiError } from '../controller/command-queue.ts'
 import type { ControllerOptions } from '../controller/controller.ts'
 import type { TieringPolicy } from './tiering-policy.ts'
 
@@ -13,7 +13,7 @@ export function configRules(
     configChanges(alteration, current) {
       const changes = options.configChanges(alteration, current)
       const problem = 'errorCode' in changes ? null : tiering.alterationProblem(alteration, changes)
-      return problem === null ? changes : refuse('INVALID_CONFIG', problem)
+      return problem === null ? changes : apiError('INVALID_CONFIG', problem)
     }
   }
 }

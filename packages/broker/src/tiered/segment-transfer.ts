@@ -117,7 +117,7 @@ function* readObject(
       if (batches === null || (builder.sizeBytes > 0 && batches.length > freeBytes())) break
       reconcileEpochs(replica, batches, leadership.epoch)
       // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
-      builder.add(batches, replica.isAlone)
+      builder.add(batches, replica.isSoleReplica)
       if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')
     } catch (error) {
       throw withRemedy(error, replica, segment)
@@ -134,8 +134,8 @@ function* readObject(
 
 /** A corrupt batch makes a replicated log resync from another replica, which then uploads the range. */
 function withRemedy(cause: unknown, replica: Replica, { baseOffset, endOffset }: DueSegment['segment']): unknown {
-  if (!replica.isAlone) {
-    if (cause instanceof StoreError) replica.damaged(cause, endOffset)
+  if (!replica.isSoleReplica) {
+    if (cause instanceof StoreError) replica.markCorrupt(cause, endOffset)
     return cause
   }
   if (!(cause instanceof StoreError || cause instanceof LogCorrupt)) return cause

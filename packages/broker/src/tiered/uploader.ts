@@ -7,7 +7,7 @@ import type { Commands } from '../controller/controller.ts'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
@@ -24,7 +24,7 @@ const IDLE_BYTES_MAX = 128 * 1024 * 1024
 
 export interface UploaderOptions extends TransferHost {
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
-  readonly partitions: Pick<PartitionSet, 'leaderships'>
+  readonly partitions: Pick<ReplicaManager, 'leaderships'>
   readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
   readonly settings: () => ConfigValues
   readonly retentionNowMs: () => number

@@ -24,7 +24,7 @@ test('a timeline includes the events of former coordinators in order, and does n
     view,
     clock,
     local,
-    others: { ask: ask },
+    others: { call: ask },
     hasShareGroups: () => true
   }).group('g')
   await hanging.promise

@@ -3,7 +3,7 @@ import {
   describeBroker,
   describeTopic,
   describeTopicDefaults,
-  isShownSetting,
+  isLoggableSetting,
   overridesProblem
 } from '../../src/config/describe.ts'
 import { ConfigSource } from '../../src/config/dynamic.ts'
@@ -76,7 +76,7 @@ test('a broker describes them with their layers, as having no effect, and hides 
     value: null,
     synonyms: [{ value: null }]
   })
-  expect(['num.io.threads', 'confluent.license.secret'].map(isShownSetting)).toEqual([true, false])
+  expect(['num.io.threads', 'confluent.license.secret'].map(isLoggableSetting)).toEqual([true, false])
 })
 
 test.each([
@@ -89,7 +89,7 @@ test.each([
 ])('%s is not a secret', async (name, value, type) => {
   const rows = describeBroker(await load(''), { broker: mapOf({ [name]: value }), clusterDefault: new Map() })
   expect(rows.find(row => row.name === name)).toMatchObject({ value, type, isSensitive: false })
-  expect([isSecret(name), isShownSetting(name)]).toEqual([false, true])
+  expect([isSecret(name), isLoggableSetting(name)]).toEqual([false, true])
 })
 
 test.each([
@@ -102,7 +102,7 @@ test.each([
   'sasl.oauthbearer.client.credentials.client.secret',
   'admin.tokens'
 ])('%s is a secret', name => {
-  expect([isSecret(name), isShownSetting(name)]).toEqual([true, false])
+  expect([isSecret(name), isLoggableSetting(name)]).toEqual([true, false])
 })
 
 test('a topic describes only those that it sets', async () => {

@@ -3,14 +3,14 @@ import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
 import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { LOG_COMPARISON_VERSION } from '../../src/rpc/table.ts'
-import { openController, wish } from './harness.ts'
+import { newTopic, openController } from './harness.ts'
 import { openTopic } from './one-topic.ts'
 
 async function openCluster(minInSync = 1) {
   const opened = await openController({ brokerIds: [1, 2, 3], minInSync })
   const { controller, cluster: commands } = opened
   const { image } = controller
-  await controller.createTopics([wish('t', { partitionCount: 3, replicationFactor: 3 })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { partitionCount: 3, replicationFactor: 3 })], { validateOnly: false })
   const topicId = image.topicByName('t')?.id ?? ''
   const partitions = () => image.topicByName('t')?.partitions ?? []
   const change = (nodeId: number, isFenced: boolean, isStopping = false) =>
@@ -151,7 +151,7 @@ describe('a broker whose disk is full', () => {
   test('is not the initial leader of a new topic', async () => {
     const { controller, commands, image } = await openCluster()
     await commands.reportDiskFull({ nodeId: 1, isFull: true })
-    await controller.createTopics([wish('new', { assignments: [[1, 3], [1]] })], { validateOnly: false })
+    await controller.createTopics([newTopic('new', { assignments: [[1, 3], [1]] })], { validateOnly: false })
     expect(image.topicByName('new')?.partitions).toMatchObject([
       { leader: 3, replicas: [1, 3] },
       { leader: 1, replicas: [1] }
@@ -190,7 +190,7 @@ describe('after the only ISR member has yielded', () => {
     const commands = new ClusterCommands({
       queue,
       image: store.image,
-      rules: () => ({ minInSync: 1, mayForget: false }),
+      rules: () => ({ minInSync: 1, mayLoseUnflushed: false }),
       replicas: { surveyLogs: () => Promise.resolve(() => reports), isRemoved: () => false }
     })
     await proposeIsr([1])

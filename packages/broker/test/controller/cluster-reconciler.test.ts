@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ClusterReconciler } from '../../src/controller/cluster-reconciler.ts'
 import type { QuorumMember } from '../../src/controller/quorum/metadata-quorum.ts'
-import { openController, wish } from './harness.ts'
+import { newTopic, openController } from './harness.ts'
 
 const member = (nodeId: number): QuorumMember => ({ nodeId, directoryId: 'd' })
 
@@ -84,13 +84,13 @@ test('the number of voters shrinks with the cluster, and the leader stays a vote
 test('internal topics are checked when the metadata has changed', async () => {
   const { store, controller, state, tickAfter } = await open()
   const replicas = () => store.image.topicByName('t')?.partitions[0]?.replicas.length
-  await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { partitionCount: 1 })], { validateOnly: false })
   await tickAfter(0)
   await tickAfter(0)
   state.wanted = 3
   await tickAfter(0)
   expect(replicas()).toBe(1)
-  await controller.createTopics([wish('other')], { validateOnly: false })
+  await controller.createTopics([newTopic('other')], { validateOnly: false })
   await tickAfter(0)
   expect(replicas()).toBe(3)
 })

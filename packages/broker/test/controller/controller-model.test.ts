@@ -3,7 +3,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Controller } from '../../src/controller/controller.ts'
-import { byKey, change, dump, openController, wish } from './harness.ts'
+import { byKey, change, dump, newTopic, openController } from './harness.ts'
 import { type Command, Model } from './model.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', 'a.b', 'a_b', '..', 'x/y', '')
@@ -112,7 +112,7 @@ class World {
     switch (step.type) {
       case 'create': {
         const expected = model.create(step.name, step.count, step.configs)
-        const topic = wish(step.name, { partitionCount: step.count, configs: new Map(step.configs) })
+        const topic = newTopic(step.name, { partitionCount: step.count, configs: new Map(step.configs) })
         const [response] = await controller.createTopics([topic], { validateOnly: false })
         expect(response?.errorCode).toBe(expected)
         if (response !== undefined && 'topic' in response) this.#isNew(this.#topicIds, response.topic.id)

@@ -5,7 +5,7 @@ import { type CreatedTopic, PARTITIONS_PER_REQUEST_MAX } from '../../src/control
 import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { completed, letRun } from '../completed.ts'
-import { change, dump, openController, wish } from './harness.ts'
+import { change, dump, newTopic, openController } from './harness.ts'
 
 function codes(responses: readonly CreatedTopic[]): readonly number[] {
   return responses.map(({ errorCode }) => errorCode)
@@ -32,7 +32,7 @@ describe('the probe', () => {
       return gate.promise
     })
     expect(store.unappliedSinceMs).toBeNull()
-    const creating = controller.createTopics([wish('t')], { validateOnly: false })
+    const creating = controller.createTopics([newTopic('t')], { validateOnly: false })
     const deleting = controller.deleteTopic('unknown')
     await reached.promise
     expect(store.unappliedSinceMs).toBe(clock.monotonicMs())
@@ -55,7 +55,7 @@ describe('creating topics', () => {
   test('the response describes what was created, with an id that is safe to type', async () => {
     const { controller } = await openController()
     const configs = new Map([['k', 'v']])
-    const [response] = await controller.createTopics([wish('t', { partitionCount: 3, configs })], {
+    const [response] = await controller.createTopics([newTopic('t', { partitionCount: 3, configs })], {
       validateOnly: false
     })
     expect(response).toEqual({ errorCode: 0, topic: controller.image.topicByName('t') })
@@ -68,7 +68,7 @@ describe('creating topics', () => {
   test('validateOnly returns the same result and creates nothing', async () => {
     const { controller, log } = await openController()
     const before = log.status.commitIndex
-    const [response] = await controller.createTopics([wish('t')], { validateOnly: true })
+    const [response] = await controller.createTopics([newTopic('t')], { validateOnly: true })
     expect(response).toMatchObject({ errorCode: 0, topic: { name: 't' } })
     expect(controller.image.topicCount).toBe(0)
     expect(log.status.commitIndex).toBe(before)
@@ -78,7 +78,7 @@ describe('creating topics', () => {
     'the name %j is refused',
     async name => {
       const { controller } = await openController()
-      expect(codes(await controller.createTopics([wish(name)], { validateOnly: false }))).toEqual([17])
+      expect(codes(await controller.createTopics([newTopic(name)], { validateOnly: false }))).toEqual([17])
       expect([...(await controller.ensureTopics([name]))]).toEqual([[name, 17]])
       expect(controller.image.topicCount).toBe(0)
     }
@@ -86,16 +86,20 @@ describe('creating topics', () => {
 
   test.each(['a', 'A.b_c-9', 'a'.repeat(249), '...', '__consumer_offsets'])('the name %j is valid', async name => {
     const { controller } = await openController()
-    expect(codes(await controller.createTopics([wish(name)], { validateOnly: false }))).toEqual([0])
+    expect(codes(await controller.createTopics([newTopic(name)], { validateOnly: false }))).toEqual([0])
   })
 
   test('names that differ in dots and underscores collide, in a request and later, until deleted', async () => {
     const { controller } = await openController()
-    const responses = await controller.createTopics([wish('a.b'), wish('a_b'), wish('a.b')], { validateOnly: false })
+    const responses = await controller.createTopics([newTopic('a.b'), newTopic('a_b'), newTopic('a.b')], {
+      validateOnly: false
+    })
     expect(codes(responses)).toEqual([0, 17, 17])
-    expect(codes(await controller.createTopics([wish('a_b'), wish('a.b')], { validateOnly: false }))).toEqual([17, 36])
+    expect(codes(await controller.createTopics([newTopic('a_b'), newTopic('a.b')], { validateOnly: false }))).toEqual([
+      17, 36
+    ])
     await controller.deleteTopic(controller.image.topicByName('a.b')?.id ?? '')
-    expect(codes(await controller.createTopics([wish('a_b')], { validateOnly: false }))).toEqual([0])
+    expect(codes(await controller.createTopics([newTopic('a_b')], { validateOnly: false }))).toEqual([0])
   })
 
   test.each([
@@ -110,7 +114,7 @@ describe('creating topics', () => {
     ['a partition without a broker', { assignments: [[1], []] }, 39]
   ])('%s', async (_, more, errorCode) => {
     const { controller } = await openController()
-    const responses = await controller.createTopics([wish('t', more), wish('good')], { validateOnly: false })
+    const responses = await controller.createTopics([newTopic('t', more), newTopic('good')], { validateOnly: false })
     expect(codes(responses)).toEqual([errorCode, 0])
     expect([...controller.image.topics()].map(({ name }) => name)).toEqual(['good'])
   })
@@ -118,13 +122,13 @@ describe('creating topics', () => {
   test('one request creates a bounded number of partitions, however many topics it names', async () => {
     const { controller } = await openController()
     const half = PARTITIONS_PER_REQUEST_MAX / 2
-    const topics = ['a', 'b', 'c'].map(name => wish(name, { partitionCount: half }))
+    const topics = ['a', 'b', 'c'].map(name => newTopic(name, { partitionCount: half }))
     expect(codes(await controller.createTopics(topics, { validateOnly: true }))).toEqual([0, 0, 37])
   })
 
   test('replicas go round robin over the brokers', async () => {
     const { controller } = await openController({ brokerIds: [1, 2, 3] })
-    await controller.createTopics([wish('t', { partitionCount: 4, replicationFactor: 2 })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { partitionCount: 4, replicationFactor: 2 })], { validateOnly: false })
     const replicas = controller.image.topicByName('t')?.partitions.map(({ replicas: nodes }) => nodes)
     expect(replicas).toEqual([
       [1, 2],
@@ -147,7 +151,7 @@ describe('creating topics', () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3], replicationFactor: -1 })
     const partitions = () => controller.image.topicByName('t')?.partitions ?? []
     await cluster.changeBrokerState({ nodeId: 3, ...state })
-    const topic = wish('t', { partitionCount: 4 })
+    const topic = newTopic('t', { partitionCount: 4 })
     expect(codes(await controller.createTopics([topic], { validateOnly: false }))).toEqual([0])
     const more = { name: 't', partitionCount: 6, assignments: null, validateOnly: false }
     expect((await controller.createPartitions(more)).errorCode).toBe(0)
@@ -167,7 +171,7 @@ describe('creating topics', () => {
 
   test('new partitions of a topic that has more replicas than there are brokers by now are rejected', async () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
-    await controller.createTopics([wish('t', { replicationFactor: 3 })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { replicationFactor: 3 })], { validateOnly: false })
     await cluster.changeBrokerState({ nodeId: 3, isFenced: true, isStopping: false })
     expect((await cluster.unregister(3)).errorCode).toBe(0)
     const more = { name: 't', partitionCount: 6, assignments: null, validateOnly: false }
@@ -176,7 +180,7 @@ describe('creating topics', () => {
 
   test('new partitions of a topic that is being reassigned get its target replication factor', async () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
-    const [response] = await controller.createTopics([wish('t', { replicationFactor: 2 })], { validateOnly: false })
+    const [response] = await controller.createTopics([newTopic('t', { replicationFactor: 2 })], { validateOnly: false })
     const { id: topicId } = (response as { topic: { id: string } }).topic
     expect(await cluster.reassign([{ topicId, index: 0, replicas: [3, 2] }])).toEqual(['NONE'])
     const more = { name: 't', partitionCount: 3, assignments: null, validateOnly: false }
@@ -187,7 +191,7 @@ describe('creating topics', () => {
   // A quadratic algorithm takes minutes and exceeds the timeout.
   test('creates a topic of ten thousand partitions', { timeout: 30_000 }, async () => {
     const { controller } = await openController()
-    const topic = wish('t', { partitionCount: PARTITIONS_PER_REQUEST_MAX })
+    const topic = newTopic('t', { partitionCount: PARTITIONS_PER_REQUEST_MAX })
     expect(codes(await controller.createTopics([topic], { validateOnly: false }))).toEqual([0])
   })
 })
@@ -197,7 +201,7 @@ describe('order', () => {
     const disk = new MemoryDisk({ syncs: 'manual' })
     const { controller } = await completed(disk, openController({ disk }))
     let isAnswered = false
-    const creation = controller.createTopics([wish('t')], { validateOnly: false }).then(() => (isAnswered = true))
+    const creation = controller.createTopics([newTopic('t')], { validateOnly: false }).then(() => (isAnswered = true))
     await letRun()
     expect(disk.pendingSyncs).toBe(1)
     expect(isAnswered).toBe(false)
@@ -216,8 +220,12 @@ describe('order', () => {
       return new Promise(resolve => (finish = resolve))
     })
     const settle = (): Promise<void> => new Promise(setImmediate)
-    const first = controller.createTopics([wish('a')], { validateOnly: false }).then(() => events.push('answered a'))
-    const second = controller.createTopics([wish('b')], { validateOnly: false }).then(() => events.push('answered b'))
+    const first = controller
+      .createTopics([newTopic('a')], { validateOnly: false })
+      .then(() => events.push('answered a'))
+    const second = controller
+      .createTopics([newTopic('b')], { validateOnly: false })
+      .then(() => events.push('answered b'))
     await settle()
     expect([events, controller.image.topicCount]).toEqual([['told of a'], 1])
     finish()
@@ -236,7 +244,7 @@ describe('order', () => {
       return null
     })
     const creation = controller
-      .createTopics([wish('a'), wish('b')], { validateOnly: false })
+      .createTopics([newTopic('a'), newTopic('b')], { validateOnly: false })
       .then(() => notified.length)
     expect(await creation).toBe(1)
     await controller.allocateProducerIds()
@@ -250,7 +258,7 @@ describe('order', () => {
 
   test('a change of broker settings concerns every topic, for topics inherit them', async () => {
     const { controller } = await openController()
-    await controller.createTopics([wish('a'), wish('b')], { validateOnly: false })
+    await controller.createTopics([newTopic('a'), newTopic('b')], { validateOnly: false })
     const notified: string[][] = []
     controller.onImage(changed => {
       notified.push([...changed])
@@ -262,7 +270,7 @@ describe('order', () => {
 
   test('a TopicImage does not change after it is returned', async () => {
     const { controller } = await openController()
-    await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { partitionCount: 1 })], { validateOnly: false })
     const held = controller.image.topicByName('t')
     await controller.createPartitions({ name: 't', partitionCount: 2, assignments: null, validateOnly: false })
     await controller.alterConfigs({ resource: 'topic', name: 't', validateOnly: false, ...change('k', 'v') })
@@ -273,7 +281,7 @@ describe('order', () => {
 
   test('a topic that is deleted while its change is queued is unknown, and the log can still be replayed', async () => {
     const { controller, disk, log } = await openController()
-    await controller.createTopics([wish('t')], { validateOnly: false })
+    await controller.createTopics([newTopic('t')], { validateOnly: false })
     const id = controller.image.topicByName('t')?.id ?? ''
     const [deleted, altered, again] = await Promise.all([
       controller.deleteTopic(id),
@@ -287,7 +295,7 @@ describe('order', () => {
 
   test('neither unchanged settings nor validateOnly write a record', async () => {
     const { controller, log } = await openController()
-    await controller.createTopics([wish('t', { configs: new Map([['k', '1']]) })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { configs: new Map([['k', '1']]) })], { validateOnly: false })
     const before = log.status.commitIndex
     const alter = (value: string | null, validateOnly: boolean) =>
       controller.alterConfigs({ resource: 'topic', name: 't', validateOnly, ...change('k', value) })
@@ -355,7 +363,7 @@ describe('topic auto-creation', () => {
 describe('start', () => {
   test('raises the leader epochs of the partitions that the broker leads again, and of no others', async () => {
     const { controller, disk } = await openController({ brokerIds: [1, 2] })
-    await controller.createTopics([wish('t', { partitionCount: 2 })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { partitionCount: 2 })], { validateOnly: false })
     disk.kill()
     const { controller: again } = await openController({ disk, brokerIds: [2], isClean: false })
     expect(again.image.topicByName('t')?.partitions.map(({ leader, leaderEpoch }) => [leader, leaderEpoch])).toEqual([
@@ -369,7 +377,7 @@ describe('start', () => {
     for (let keep = 0; keep < 400; keep += 7) {
       const disk = new MemoryDisk({ syncs: 'manual' })
       const { controller } = await completed(disk, openController({ disk }))
-      void controller.createTopics([wish('t', { partitionCount: 3 })], { validateOnly: false })
+      void controller.createTopics([newTopic('t', { partitionCount: 3 })], { validateOnly: false })
       await letRun()
       disk.crash({ keep: (_path, unsyncedBytes) => Math.min(keep, unsyncedBytes) })
       const { image } = (await completed(disk, openController({ disk, isClean: false }))).controller
@@ -382,7 +390,7 @@ describe('start', () => {
 describe('log directories of partitions', () => {
   test('are chosen once per command and written with the partition', async () => {
     const { controller, disk } = await openController()
-    await controller.createTopics([wish('t', { partitionCount: 2 })], { validateOnly: false })
+    await controller.createTopics([newTopic('t', { partitionCount: 2 })], { validateOnly: false })
     const directories = () => [...(controller.image.topicByName('t')?.partitions ?? [])].map(each => each.directories)
     expect(directories()).toEqual([['directory-1'], ['directory-1']])
     await controller.createPartitions({ name: 't', partitionCount: 3, assignments: null, validateOnly: false })
@@ -420,7 +428,7 @@ describe('log directories of partitions', () => {
 test('only the active controller executes commands', async () => {
   const { controller, queue } = await openController()
   queue.onDeposed()
-  const create = () => controller.createTopics([wish('t')], { validateOnly: false })
+  const create = () => controller.createTopics([newTopic('t')], { validateOnly: false })
   expect(codes(await create())).toEqual([Errors.NOT_CONTROLLER.code])
   await expect(controller.allocateProducerIds()).rejects.toThrow('is not the active controller')
   const assign = () => controller.assignDirectories(1, [{ topicId: 'unknown', index: 0, directoryId: 'd' }])

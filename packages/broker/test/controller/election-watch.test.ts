@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ElectionWatch } from '../../src/controller/election-watch.ts'
-import { openController, wish } from './harness.ts'
+import { newTopic, openController } from './harness.ts'
 
 /** A partition with replicas on brokers 1 to 3, led by the first. `lastContact`: the last contact times. */
 async function open(minInSync = 1) {
@@ -22,7 +22,7 @@ async function open(minInSync = 1) {
     lastContactMs: nodeId => lastContact.get(nodeId) ?? null,
     onUnclean
   })
-  await controller.createTopics([wish('t', { assignments: [[1, 2, 3]] })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { assignments: [[1, 2, 3]] })], { validateOnly: false })
   const change = (nodeId: number, isFenced: boolean, isStopping = false) =>
     cluster.changeBrokerState({ nodeId, isFenced, isStopping })
   const elect = (isUnclean: boolean) =>

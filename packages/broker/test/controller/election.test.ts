@@ -4,7 +4,7 @@ import { alterPartition } from '../../src/controller/alter-partition.ts'
 import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
-import { cancelReassignment, isMoving, reassign } from '../../src/controller/reassignment.ts'
+import { cancelReassignment, isReassigning, reassign } from '../../src/controller/reassignment.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../../src/metadata/min-in-sync.ts'
 
@@ -114,7 +114,7 @@ test('whichever brokers fail and return, the leader is in the ISR, available and
       for (const who of BROKERS) world.take({ do: 'return', who })
       expect(world.partition.leader).not.toBe(-1)
       for (const who of world.partition.replicas) world.take({ do: 'catch-up', who })
-      expect(isMoving(world.partition)).toBe(false)
+      expect(isReassigning(world.partition)).toBe(false)
       expect(new Set(world.partition.isr)).toEqual(new Set(world.partition.replicas))
     }),
     { numRuns: 500 }

@@ -9,7 +9,7 @@ import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
 import type { ElectionWatch } from '../../src/controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
-import type { MetadataHome } from '../../src/controller/quorum/metadata-location.ts'
+import type { MetadataLocation } from '../../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
@@ -17,7 +17,7 @@ import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 /** Each start generates different ids, as a real broker does. */
 let starts = 0
 
-const HOME: MetadataHome = {
+const HOME: MetadataLocation = {
   directory: '/data/__cluster_metadata',
   logDirectory: '/data',
   former: null,
@@ -110,7 +110,7 @@ export async function openController(options: HarnessOptions = {}) {
     configProblem: options.configProblem ?? (configs => (configs.has('bad') ? 'bad is not a setting' : null))
   })
   await log.start({ follower: store, decider: queue })
-  const rules = (topic: TopicImage) => ({ minInSync: minInSync.forController(topic), mayForget: false })
+  const rules = (topic: TopicImage) => ({ minInSync: minInSync.forController(topic), mayLoseUnflushed: false })
   const cluster = new ClusterCommands({
     queue,
     image: store.image,
@@ -125,7 +125,7 @@ export async function openController(options: HarnessOptions = {}) {
 }
 
 /** A topic to create, with all defaults. */
-export function wish(name: string, more: Partial<Parameters<Controller['createTopics']>[0][number]> = {}) {
+export function newTopic(name: string, more: Partial<Parameters<Controller['createTopics']>[0][number]> = {}) {
   return {
     name,
     partitionCount: -1,

@@ -21,7 +21,7 @@ function run(partition: Partial<PartitionImage>, reports: Record<number, LogRepo
     {
       reports: new Map(Object.entries(reports).map(([id, report]) => [Number(id), report])),
       isRemoved: () => false,
-      mayForget: false,
+      mayLoseUnflushed: false,
       isUncleanAllowed: false,
       ...more
     }
@@ -62,8 +62,8 @@ describe('after a full stop', () => {
   })
 
   test('with flush.policy=os every eligible log is compared', () => {
-    expect(run(ALL, { 1: SHORT, 2: SHORT }, { mayForget: true }).leader).toBe(-1)
-    expect(run(ALL, { 1: SHORT, 2: SHORT, 3: FULL }, { mayForget: true }).leader).toBe(3)
+    expect(run(ALL, { 1: SHORT, 2: SHORT }, { mayLoseUnflushed: true }).leader).toBe(-1)
+    expect(run(ALL, { 1: SHORT, 2: SHORT, 3: FULL }, { mayLoseUnflushed: true }).leader).toBe(3)
   })
 
   test('neither a removed broker nor a new replica is waited for', () => {

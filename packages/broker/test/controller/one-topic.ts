@@ -2,12 +2,12 @@
 import { expect } from 'vitest'
 import type { PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { effectiveMinInSync, MIN_IN_SYNC } from '../../src/metadata/min-in-sync.ts'
-import { change, type HarnessOptions, openController, wish } from './harness.ts'
+import { change, type HarnessOptions, newTopic, openController } from './harness.ts'
 
 export async function openTopic(replicas: readonly number[], options: HarnessOptions = {}) {
   const opened = await openController({ brokerIds: [1, 2, 3, 4, 5], minInSync: null, ...options })
   const { controller, cluster, minInSync } = opened
-  await controller.createTopics([wish('t', { assignments: [replicas] })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { assignments: [replicas] })], { validateOnly: false })
   const topic = (): TopicImage => controller.image.topicByName('t') as TopicImage
   const partition = (): PartitionImage => topic().partitions[0] as PartitionImage
   const name = { topicId: topic().id, index: 0 }

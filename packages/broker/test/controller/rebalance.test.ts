@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { LeaderBalance } from '../../src/controller/cluster-reconciler.ts'
 import { ReplicaGrowth } from '../../src/controller/replica-growth.ts'
-import { openController, wish } from './harness.ts'
+import { newTopic, openController } from './harness.ts'
 
 async function open(replicationFactor: number, partitionCount = 1) {
   const opened = await openController({ brokerIds: [1, 2, 3] })
   const { controller, cluster } = opened
   const { image } = controller
-  await controller.createTopics([wish('t', { partitionCount, replicationFactor })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { partitionCount, replicationFactor })], { validateOnly: false })
   const topic = () => image.topicByName('t') as NonNullable<ReturnType<typeof image.topicByName>>
   /** The leader of each partition reports that all replicas have caught up. */
   const catchUp = async () => {

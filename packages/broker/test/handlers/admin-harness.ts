@@ -5,9 +5,9 @@ import { overridesProblem } from '../../src/config/describe.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 import { type ConfigCatalogue, currentConfigs } from '../../src/handlers/config-catalogue.ts'
 import { configChanges } from '../../src/handlers/config-changes.ts'
-import { Encoded, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
+import { EncodedResponse, type Handler, type RequestContext } from '../../src/handlers/handler.ts'
 import { type Access, OPEN_ACCESS } from '../../src/security/access.ts'
-import { openController, wish } from '../controller/harness.ts'
+import { newTopic, openController } from '../controller/harness.ts'
 
 /** A controller with real settings and the topic `t` of two partitions, for handlers that need no data. */
 export async function openAdmin(flags: Record<string, string> = {}) {
@@ -17,7 +17,7 @@ export async function openAdmin(flags: Record<string, string> = {}) {
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
-  await controller.createTopics([wish('t', { configs: new Map([['retention.ms', '5']]) })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { configs: new Map([['retention.ms', '5']]) })], { validateOnly: false })
   return {
     controller,
     cluster,
@@ -41,7 +41,7 @@ export async function call<Req, Res>(
   assert(version >= api.versions.min && version <= api.versions.max, 'only advertised versions are asked for')
   const request = recode(api, 'request', version, body) as Req
   const given = await handler.handle(request, contextOf(version, access))
-  const response = given instanceof Encoded ? given.body : given
+  const response = given instanceof EncodedResponse ? given.body : given
   assert(typeof response !== 'symbol', 'admin requests are answered')
   return recode(api, 'response', version, response) as Res
 }

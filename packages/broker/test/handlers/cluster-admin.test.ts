@@ -13,7 +13,7 @@ import { describeClusterHandler } from '../../src/handlers/60-describe-cluster.t
 import { describeTopicPartitionsHandler } from '../../src/handlers/75-describe-topic-partitions.ts'
 import type { LogDirView } from '../../src/handlers/services.ts'
 import type { Leadership } from '../../src/replica/leadership.ts'
-import { wish } from '../controller/harness.ts'
+import { newTopic } from '../controller/harness.ts'
 import { call, openAdmin } from './admin-harness.ts'
 
 let admin: Awaited<ReturnType<typeof openAdmin>>
@@ -60,7 +60,7 @@ describe('DescribeCluster', () => {
 
 describe('DescribeQuorum', () => {
   const request = (version: number, topicName = '__cluster_metadata', partitionIndex = 0) => {
-    const quorumAdmin = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
+    const quorumAdmin = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, lastContactMs: () => null })
     const handler = describeQuorumHandler({ nodeId: 1, image: admin.image, quorumAdmin })
     return call(handler, version, { topics: [{ topicName, partitions: [{ partitionIndex }] }] })
   }
@@ -317,7 +317,7 @@ describe('DescribeTopicPartitions', () => {
   })
 
   test('all topics, in order of names', async () => {
-    await admin.controller.createTopics([wish('z'), wish('a')], { validateOnly: false })
+    await admin.controller.createTopics([newTopic('z'), newTopic('a')], { validateOnly: false })
     expect(shown(await request())).toEqual(['a-0', 'a-1', 't-0', 't-1', 'z-0', 'z-1'])
   })
 
@@ -330,7 +330,7 @@ describe('DescribeTopicPartitions', () => {
   })
 
   test('a topic may be deleted between two pages', async () => {
-    await admin.controller.createTopics([wish('z')], { validateOnly: false })
+    await admin.controller.createTopics([newTopic('z')], { validateOnly: false })
     expect(shown(await request({ cursor: { topicName: 'gone', partitionIndex: 3 } }))).toEqual([
       't-0',
       't-1',
@@ -342,7 +342,7 @@ describe('DescribeTopicPartitions', () => {
 
   test('pages of any size add up to everything, once, in order', async () => {
     const counts = [3, 1, 5, 2]
-    const topics = counts.map((partitionCount, i) => wish(`p${i}`, { partitionCount }))
+    const topics = counts.map((partitionCount, i) => newTopic(`p${i}`, { partitionCount }))
     await admin.controller.createTopics(topics, { validateOnly: false })
     const everything = shown(await request())
     expect(everything).toHaveLength(13)

@@ -60,7 +60,7 @@ describe('time and tools', () => {
     client.commit({ 0: 5 }, { memberId: a, epoch: 1 })
     await plane.settle()
     for (let hour = 0; hour < 8 * 24; hour++) {
-      const alive = plane.groups.runtime.decide(GROUP, shard =>
+      const alive = plane.groups.runtime.execute(GROUP, shard =>
         shard.heartbeat(GROUP, { memberId: a, instanceId: null }, 1)
       )
       plane.clock.advance(HOUR)

@@ -4,7 +4,7 @@ import { electLeadersHandler } from '../../src/handlers/43-elect-leaders.ts'
 import { alterPartitionReassignmentsHandler } from '../../src/handlers/45-alter-partition-reassignments.ts'
 import { listPartitionReassignmentsHandler } from '../../src/handlers/46-list-partition-reassignments.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { openController, wish } from '../controller/harness.ts'
+import { newTopic, openController } from '../controller/harness.ts'
 import { call } from './admin-harness.ts'
 
 let image: MetadataImage
@@ -13,7 +13,7 @@ beforeEach(async () => {
   const { controller, ...opened } = await openController({ brokerIds: [1, 2, 3] })
   image = controller.image
   cluster = opened.cluster
-  await controller.createTopics([wish('t', { partitionCount: 2, replicationFactor: 2 })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { partitionCount: 2, replicationFactor: 2 })], { validateOnly: false })
 })
 
 test.each([0, 1, 2])('ElectLeaders v%d has a result for each requested partition', async version => {

@@ -16,7 +16,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { completed } from '../completed.ts'
-import { openController, wish } from '../controller/harness.ts'
+import { newTopic, openController } from '../controller/harness.ts'
 import { batchOf, type DataPlane, openDataPlane, type Reply } from '../data-plane.ts'
 import { openGroups } from './group-plane.ts'
 
@@ -27,7 +27,7 @@ test('10,000 partitions in a request and 100,000 in all, also after a restart an
   let { controller } = await openController({ disk })
   const create = async (...counts: number[]): Promise<number[]> => {
     const topics = counts.map((partitionCount, i) =>
-      wish(`t${controller.image.topicCount + i}-${partitionCount}`, { partitionCount })
+      newTopic(`t${controller.image.topicCount + i}-${partitionCount}`, { partitionCount })
     )
     return (await completed(disk, controller.createTopics(topics, { validateOnly: false }))).map(each => each.errorCode)
   }

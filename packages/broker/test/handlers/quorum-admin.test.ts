@@ -18,7 +18,7 @@ async function openQuorumAdmin() {
   const state = { lastIndex: 10, has: 10, learners: [] as Member[], heardMs: 0 as number | null }
   const quorumAdmin = new QuorumAdmin({
     clock: admin.clock,
-    heardMs: () => state.heardMs,
+    lastContactMs: () => state.heardMs,
     quorum: {
       get status() {
         const { lastIndex, learners } = state

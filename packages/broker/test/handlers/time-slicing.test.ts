@@ -5,7 +5,7 @@ import { describeConfigsHandler } from '../../src/handlers/32-describe-configs.t
 import { incrementalAlterConfigsHandler } from '../../src/handlers/44-incremental-alter-configs.ts'
 import { mapConcurrently, mapSequentially } from '../../src/handlers/time-slicing.ts'
 import { BusyClock } from '../busy-clock.ts'
-import { wish } from '../controller/harness.ts'
+import { newTopic } from '../controller/harness.ts'
 import { call, openAdmin } from './admin-harness.ts'
 
 /** Runs event loop turns until `work` is done, and returns their number. */
@@ -70,7 +70,7 @@ test('config changes of hundreds of topics share a few fsyncs, and fail independ
   const admin = await openAdmin()
   const names = Array.from({ length: 450 }, (_, i) => `topic-${i}`)
   await admin.controller.createTopics(
-    names.map(name => wish(name)),
+    names.map(name => newTopic(name)),
     { validateOnly: false }
   )
   const propose = vi.spyOn(admin.log, 'propose')

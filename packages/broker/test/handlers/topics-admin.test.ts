@@ -1,7 +1,7 @@
 import { type CreateTopicsRequest, type Input, ZERO_UUID } from '@streambus/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { TOPIC_SETTING_NAMES } from '../../src/config/topic-schema.ts'
-import { refuse } from '../../src/controller/command-queue.ts'
+import { apiError } from '../../src/controller/command-queue.ts'
 import { createTopicsHandler } from '../../src/handlers/19-create-topics.ts'
 import { deleteTopicsHandler } from '../../src/handlers/20-delete-topics.ts'
 import { createPartitionsHandler } from '../../src/handlers/37-create-partitions.ts'
@@ -176,7 +176,7 @@ describe('DeleteTopics', () => {
   })
 
   test('a failed deletion is not reported as an unknown topic', async () => {
-    const refusal = refuse('NOT_CONTROLLER', 'there is no active controller')
+    const refusal = apiError('NOT_CONTROLLER', 'there is no active controller')
     admin.controller.deleteTopic = async () => refusal
     const { responses } = await remove([{ name: 't' }])
     expect(responses).toEqual([{ name: 't', topicId: ZERO_UUID, ...refusal }])

@@ -15,7 +15,7 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
-import { classOf } from '../../src/observability/metrics/response-errors.ts'
+import { classifyError } from '../../src/observability/metrics/response-errors.ts'
 import { CoordinatorError } from '../../src/rpc/coordinator-error.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
@@ -428,7 +428,7 @@ describe.each([
   test('a producer whose epochs are exhausted gets a new id', async () => {
     const { plane, init, produce, finish, read } = await setup()
     const { producerId } = await init('tx')
-    plane.transactions.runtime.tellAll(shard => {
+    plane.transactions.runtime.scheduleAll(shard => {
       const transaction = shard.find('tx')
       if (transaction === undefined) return { records: [], response: undefined }
       const changed = { ...transaction, producerEpoch: 32_766 }
@@ -464,7 +464,7 @@ test.each([12, 13])('Produce v%d returns CONCURRENT_TRANSACTIONS while a marker 
     return error
   }
   expect(await produceNext()).toBe('CONCURRENT_TRANSACTIONS')
-  expect(classOf(Errors.CONCURRENT_TRANSACTIONS.code).errorClass).toBe('retriable')
+  expect(classifyError(Errors.CONCURRENT_TRANSACTIONS.code).errorClass).toBe('retriable')
   appendMarker.mockRestore()
   plane.clock.advance(1_000)
   await plane.settle()

@@ -1,6 +1,6 @@
 import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { openController, wish } from '../controller/harness.ts'
+import { newTopic, openController } from '../controller/harness.ts'
 
 const registration = (nodeId: number, maxVersion?: number) => {
   const broker = { nodeId, host: 'h', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
@@ -34,7 +34,7 @@ test('an upgraded cluster keeps its version until it is raised, which needs ever
 
 test('a record with a field of a later version is not written', async () => {
   const { controller, store } = await openController()
-  await controller.createTopics([wish('t')], { validateOnly: false })
+  await controller.createTopics([newTopic('t')], { validateOnly: false })
   const { id: topicId, partitions } = store.image.topicByName('t')!
   const records = [{ type: 'partition', topicId, ...partitions[0]!, unverified: [] } as const]
   const before = store.knownIndex
@@ -55,7 +55,7 @@ test.each([
     await cluster.register(registration(nodeId, 1))
     await cluster.changeBrokerState({ nodeId, isFenced: false, isStopping: false })
   }
-  await controller.createTopics([wish('t', { assignments: [[3, 1, 2]] })], { validateOnly: false })
+  await controller.createTopics([newTopic('t', { assignments: [[3, 1, 2]] })], { validateOnly: false })
   await cluster.changeBrokerState({ nodeId: 3, isFenced: true, isStopping: false, isOnlyFailure })
   expect(store.image.topicByName('t')?.partitions[0]).toMatchObject({ leader: 1, isr: [1, 2], eligible })
 })

@@ -2,17 +2,17 @@
 import { once } from 'node:events'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
-import { adopt, type Door } from '../../src/net/acceptor.ts'
+import { type Acceptor, adopt } from '../../src/net/acceptor.ts'
 import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
-import type { Exchange, Execute } from '../../src/net/pipeline/exchange.ts'
+import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { Turns } from '../../src/net/turns.ts'
+import { ConnectionScheduler } from '../../src/net/turns.ts'
 import { Authentication } from '../../src/security/sasl/authentication.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
-const echo: Execute = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
+const echo: ExecuteRequest = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
 
 test('connections from one address', async () => {
   const { port, counts, listener } = await listen(echo, { connectionsPerIpMax: 2 })
@@ -85,13 +85,13 @@ async function listenWithSasl() {
       rules: { mechanisms: ['PLAIN'], frameBytesMax: 524_288, reauthMs: () => 0, failureDelayMs: 0, begin },
       clock,
       probe: { succeeded() {}, failed() {}, expired() {} },
-      onProved() {}
+      onAuthenticated() {}
     })
     authentications.push(authentication)
     return authentication
   }
   const overrides = { clock, authenticate }
-  const listening = await listen(echo, { entryMs: 10_000 }, new RequestClock(clock, true), overrides)
+  const listening = await listen(echo, { authenticationTimeoutMs: 10_000 }, new RequestClock(clock, true), overrides)
   const open = async () => {
     const index = authentications.length
     const client = await connect(listening.port)
@@ -134,14 +134,17 @@ test('the authentication timeout, which requests do not extend', async () => {
 test('the authentication timeout applies to a TLS handshake without SASL', async () => {
   const clock = new ManualClock()
   const handshakes: (() => void)[] = []
-  const door: Door = {
+  const acceptor: Acceptor = {
     open(accepted, read, visitor) {
-      handshakes.push(() => visitor.entered(null))
+      handshakes.push(() => visitor.accepted(null))
       return adopt(accepted, read)
     }
   }
   const requestClock = new RequestClock(clock, true)
-  const { port, listener, reasons } = await listen(echo, { entryMs: 10_000 }, requestClock, { clock, door })
+  const { port, listener, reasons } = await listen(echo, { authenticationTimeoutMs: 10_000 }, requestClock, {
+    clock,
+    acceptor
+  })
   await Promise.all([connect(port), connect(port)])
   await until(() => handshakes.length === 2)
   clock.advance(10_000)
@@ -154,7 +157,7 @@ test('the authentication timeout applies to a TLS handshake without SASL', async
 /** Sends `count` requests in one write. The clock stands still, so only a limit can stop their execution. */
 async function pipelined(count: number, onRequest: (exchange: Exchange, index: number) => void = () => {}) {
   const exchanges: Exchange[] = []
-  const execute: Execute = (_bytes, _peer, exchange) => onRequest(exchange, exchanges.push(exchange) - 1)
+  const execute: ExecuteRequest = (_bytes, _peer, exchange) => onRequest(exchange, exchanges.push(exchange) - 1)
   const { port, counts } = await listen(execute, { inFlightMax: 500 }, new RequestClock(new ManualClock(), true))
   const { socket } = await connect(port)
   const bytes = Buffer.concat(Array.from({ length: count }, () => frame('x')))
@@ -187,10 +190,10 @@ test.for([
 test('a connection yields the event loop after 4 ms', async () => {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
-  const turns = new Turns()
+  const turns = new ConnectionScheduler()
   const next = vi.spyOn(turns, 'next')
   const yieldsBefore: number[] = []
-  const execute: Execute = (bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (bytes, _peer, exchange) => {
     yieldsBefore.push(next.mock.calls.length)
     nowMs += Number(String(bytes))
     clock.read()
@@ -229,7 +232,7 @@ test('the time for which a slow reader keeps a deleted file', async () => {
   // Far more than the kernel buffers for a client that does not read.
   const segment = { length: 2 ** 30, isLastUser: false, next: () => piece, release() {} }
   const released = vi.fn()
-  const execute: Execute = (_bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (_bytes, _peer, exchange) => {
     exchange.afterWrite = released
     exchange.respond([Buffer.of(0x40, 0, 0, 0), segment])
   }

@@ -1,12 +1,12 @@
 import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { expect, test } from 'vitest'
-import type { Exchange, Execute } from '../../src/net/pipeline/exchange.ts'
+import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { openServerSockets } from '../open-files.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
-const echo: Execute = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
+const echo: ExecuteRequest = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
 
 test('responds to small and large requests, whether they arrive in one chunk or many', async () => {
   const { port, counts } = await listen(echo)
@@ -199,7 +199,7 @@ test('a chunk of requests costs two clock readings, and a delayed response one m
   const clock = new RequestClock({ monotonicMs: () => ++readings }, true)
   const times: number[][] = []
   const open: Exchange[] = []
-  const execute: Execute = (bytes, peer, exchange) => {
+  const execute: ExecuteRequest = (bytes, peer, exchange) => {
     exchange.onSent = { sent: (flushedMs, sentMs) => void times.push([exchange.arrivedMs, flushedMs, sentMs]) }
     if (bytes.toString() === 'later') open.push(exchange)
     else echo(bytes, peer, exchange)
@@ -219,14 +219,14 @@ test('a chunk of requests costs two clock readings, and a delayed response one m
 
 test('a listener without a host advertises the address that each client connected to', async () => {
   const reported: string[] = []
-  const execute: Execute = (_frame, { advertised }, exchange) => {
+  const execute: ExecuteRequest = (_frame, { advertised }, exchange) => {
     reported.push(`${advertised.host}:${advertised.port}`)
     exchange.respond([frame('ok')])
   }
   const { listener, port } = await listen(execute, {}, undefined, {
     host: '',
     advertised: { host: '', port: 0 },
-    door: null
+    acceptor: null
   })
   const { socket, received } = await connect(port)
   socket.write(frame('a'))

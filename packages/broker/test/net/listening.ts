@@ -8,10 +8,10 @@ import { afterEach } from 'vitest'
 import type { ConnectionProbe } from '../../src/net/connection-probe.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
-import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { Turns } from '../../src/net/turns.ts'
+import { ConnectionScheduler } from '../../src/net/turns.ts'
 
 const LIMITS: ListenerLimits = {
   connectionsMax: 100,
@@ -21,7 +21,7 @@ const LIMITS: ListenerLimits = {
   // These timeouts must never expire, because some tests use a request clock that differs from the listener's.
   idleMs: 1e9,
   frameStallMs: 1e9,
-  entryMs: 1e9
+  authenticationTimeoutMs: 1e9
 }
 
 const cleanups: (() => Promise<void> | void)[] = []
@@ -47,19 +47,19 @@ function tally() {
 export const RESPONSE_BYTES_MAX = 1 << 25
 const requestClock = new RequestClock(nodeClock, true)
 
-const ADDRESS: Pick<ListenerOptions, 'host' | 'advertised' | 'door'> = {
+const ADDRESS: Pick<ListenerOptions, 'host' | 'advertised' | 'acceptor'> = {
   host: '127.0.0.1',
   advertised: null,
-  door: null
+  acceptor: null
 }
 
 export async function listen(
-  execute: Execute,
+  execute: ExecuteRequest,
   limits: Partial<ListenerLimits> = {},
   clock = requestClock,
   overrides: Partial<ListenerOptions> = {}
 ) {
-  const answerBudget = new ResponseMemoryLimit(RESPONSE_BYTES_MAX)
+  const responseMemory = new ResponseMemoryLimit(RESPONSE_BYTES_MAX)
   const { counts, probe } = tally()
   const reasons: string[] = []
   const listener = new Listener({
@@ -75,8 +75,8 @@ export async function listen(
     requestClock: clock,
     pool: new BufferPool(1 << 22),
     budget: new MemoryBudget(1 << 26),
-    answerBudget,
-    turns: new Turns(),
+    responseMemory,
+    turns: new ConnectionScheduler(),
     log: {
       opened() {},
       closed: (_peer, { detail }) => void (detail === 'closed by the peer' || reasons.push(detail)),
@@ -86,7 +86,7 @@ export async function listen(
   })
   const { port } = await listener.start()
   cleanups.push(() => listener.stop(100))
-  return { listener, port, counts, reasons, answerBudget }
+  return { listener, port, counts, reasons, responseMemory }
 }
 
 export async function connect(port: number, socket = net.connect({ port, host: '127.0.0.1' })) {

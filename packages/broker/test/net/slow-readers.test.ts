@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { ByteSource } from '@streambus/base'
 import { expect, test } from 'vitest'
-import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { type Evictable, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { connect, frame, listen, RESPONSE_BYTES_MAX, until } from './listening.ts'
@@ -85,17 +85,17 @@ test('a read error in a streamed response closes the connection', async () => {
 
 test('a client that disconnects during a streamed response leaks nothing', async () => {
   let afterWrite = 0
-  const { port, listener, answerBudget } = await listen((_bytes, _peer, exchange) => {
+  const { port, listener, responseMemory } = await listen((_bytes, _peer, exchange) => {
     exchange.afterWrite = () => afterWrite++
     exchange.respond([lengthOf(CHUNK_COUNT * CHUNK_BYTES), new NumberedChunks()])
   })
   const { socket } = await connect(port)
   socket.pause()
   socket.write(Buffer.concat([frame('large'), frame('large')]))
-  await until(() => answerBudget.usedBytes > 0)
+  await until(() => responseMemory.usedBytes > 0)
   socket.destroy()
   await until(() => listener.connectionCount === 0 && afterWrite === 1)
-  expect(answerBudget.usedBytes).toBe(0)
+  expect(responseMemory.usedBytes).toBe(0)
 })
 
 test('requests for large responses are not handled while the client does not read', async () => {
@@ -120,22 +120,22 @@ test('above the limit, the connection that has been blocked longest is closed', 
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
   const response = frame(Buffer.alloc(RESPONSE_BYTES_MAX / 4 - 4))
-  const execute: Execute = (_bytes, _peer, exchange) => exchange.respond([response])
-  const { port, reasons, answerBudget, listener } = await listen(execute, {}, clock)
+  const execute: ExecuteRequest = (_bytes, _peer, exchange) => exchange.respond([response])
+  const { port, reasons, responseMemory, listener } = await listen(execute, {}, clock)
   const clients = []
   for (let i = 0; i < 5; i++) {
     nowMs += 400
     const client = await connect(port)
     client.socket.pause()
     client.socket.write(frame('large'))
-    await until(() => answerBudget.usedBytes > Math.min(i, 3) * response.length)
+    await until(() => responseMemory.usedBytes > Math.min(i, 3) * response.length)
     clients.push(client)
   }
   await until(() => listener.connectionCount === 4)
   expect(reasons).toEqual([
     'memory: the response memory limit (output.bytes.max) was reached, and this client was the slowest reader'
   ])
-  expect(answerBudget.usedBytes).toBeLessThanOrEqual(4 * response.length)
+  expect(responseMemory.usedBytes).toBeLessThanOrEqual(4 * response.length)
   for (const { socket, received } of clients.slice(-1)) {
     socket.resume()
     expect((await received(1))[0]?.length).toBe(response.length - 4)

@@ -5,7 +5,7 @@ import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/net/tls-acceptor.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
@@ -26,11 +26,11 @@ const OPTIONS: TlsAcceptorOptions = {
   principalOf: ({ subject }) => subject.replaceAll('\n', ' ')
 }
 const SILENT = { ended() {}, connections() {} }
-const echo: Execute = (bytes, _session, exchange) => exchange.respond([frame(Buffer.from(bytes))])
+const echo: ExecuteRequest = (bytes, _session, exchange) => exchange.respond([frame(Buffer.from(bytes))])
 
-async function secured(execute: Execute, options: Partial<TlsAcceptorOptions> = {}) {
-  const door = new TlsAcceptor({ ...OPTIONS, ...options }, SILENT, nodeClock)
-  const listening = await listen(execute, {}, undefined, { host: '127.0.0.1', advertised: null, door })
+async function secured(execute: ExecuteRequest, options: Partial<TlsAcceptorOptions> = {}) {
+  const acceptor = new TlsAcceptor({ ...OPTIONS, ...options }, SILENT, nodeClock)
+  const listening = await listen(execute, {}, undefined, { host: '127.0.0.1', advertised: null, acceptor })
   const dial = (more: tls.ConnectionOptions = {}) =>
     tls.connect({
       port: listening.port,
@@ -39,7 +39,7 @@ async function secured(execute: Execute, options: Partial<TlsAcceptorOptions> = 
       ca: authority.certificate,
       ...more
     })
-  return { ...listening, door, dial }
+  return { ...listening, acceptor, dial }
 }
 
 test('responds to small and large requests, whether they arrive in one chunk or many', async () => {
@@ -56,7 +56,7 @@ test('responds to small and large requests, whether they arrive in one chunk or 
 
 test('data that is decrypted while reading is paused is processed later', async () => {
   // A TLS socket delivers what it has already read, even while it is paused.
-  const holdBack: Execute = (bytes, _session, exchange) => {
+  const holdBack: ExecuteRequest = (bytes, _session, exchange) => {
     const copy = Buffer.from(bytes)
     if (copy[0] === 0) return exchange.respond([frame(copy)])
     exchange.holdsBack = true
@@ -81,7 +81,7 @@ test('data that is decrypted while reading is paused is processed later', async 
 
 test("a client's principal comes from its certificate", async () => {
   const principals: string[] = []
-  const named: Execute = (bytes, { principal }, exchange) => {
+  const named: ExecuteRequest = (bytes, { principal }, exchange) => {
     principals.push(principal)
     echo(bytes, undefined as never, exchange)
   }
@@ -159,7 +159,7 @@ test('a reconnecting client resumes its TLS session', async () => {
 })
 
 test('a new certificate applies to new connections, and an unusable one changes nothing', async () => {
-  const { door, dial } = await secured(echo)
+  const { acceptor, dial } = await secured(echo)
   const serial = async (): Promise<string | undefined> => {
     const socket = dial()
     await once(socket, 'secureConnect')
@@ -168,9 +168,9 @@ test('a new certificate applies to new connections, and an unusable one changes 
     return serialNumber
   }
   const before = await serial()
-  expect(() => door.replace({ ...OPTIONS, key: alice.key })).toThrow(/key values mismatch/i)
+  expect(() => acceptor.replace({ ...OPTIONS, key: alice.key })).toThrow(/key values mismatch/i)
   expect(await serial()).toBe(before)
   const next = makeCertificate({ commonName: 'next', authority, hosts: ['localhost'], fromMs, days: 10 })
-  door.replace({ ...OPTIONS, cert: next.certificate, key: next.key })
+  acceptor.replace({ ...OPTIONS, cert: next.certificate, key: next.key })
   expect(await serial()).not.toBe(before)
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { connect, frame, listen } from './listening.ts'
 
@@ -8,7 +8,7 @@ function working() {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
   const executed: string[] = []
-  const execute: Execute = (bytes, _peer, exchange) => {
+  const execute: ExecuteRequest = (bytes, _peer, exchange) => {
     nowMs += 1
     clock.read()
     executed.push(bytes.toString())

@@ -3,7 +3,7 @@ import { apiByKey, Errors } from '@streambus/protocol'
 import { ManualClock, SeededPrng } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { RequestTrack } from '../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../src/net/pipeline/request-probe.ts'
 import { RequestLines } from '../../src/observability/logs/clients.ts'
 import { type LogFields, SILENT_LOG } from '../../src/observability/logs/log.ts'
 import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
@@ -17,7 +17,7 @@ const PRODUCE = 0
 const FETCH = 1
 const REQUEST = { topicData: [{ name: 't', partitionData: [{ index: 3, records: null }] }] }
 
-function track(of: Partial<RequestTrack>): RequestTrack {
+function track(of: Partial<TrackedRequest>): TrackedRequest {
   const who = { correlationId: 42, clientId: 'c', apiKey: PRODUCE, apiVersion: 9 }
   const session = {
     connectionId: 7,
@@ -93,7 +93,7 @@ function open({
   const waits = bindWaits(metrics)
   const onError = notable.responseErrors.bind(notable)
   const probe = combineProbes(bindRequests(metrics, { apis, limits, waits, onError }), notable)
-  const run = (request: RequestTrack, response: object = {}, body: object = REQUEST): void => {
+  const run = (request: TrackedRequest, response: object = {}, body: object = REQUEST): void => {
     probe.started(request, body)
     probe.finished(request, response)
     if (request.responseBytes > 0) probe.sent(request, request.readyMs + 1, request.readyMs + 3)
@@ -196,7 +196,7 @@ describe('a request with a server error', () => {
 })
 
 describe('the span attributes of', () => {
-  const attributesOf = (of: Partial<RequestTrack>, response: object, body: object) => {
+  const attributesOf = (of: Partial<TrackedRequest>, response: object, body: object) => {
     const { run, traces } = open({ ratio: 1 })
     run(track(of), response, body)
     return traces[0]?.specs[0]
@@ -288,7 +288,7 @@ test('phases follow each other and add up to the whole', () => {
 })
 
 describe('the trace rate limit', () => {
-  const slowAt = (ms: number): RequestTrack =>
+  const slowAt = (ms: number): TrackedRequest =>
     track({ arrivedMs: ms, receivedMs: ms, handledMs: ms, readyMs: ms + 500 })
 
   test('admits the first hundred slow requests of each second, and counts the others', () => {

@@ -24,7 +24,7 @@ function readerWith(isr: readonly number[]): ClusterReader {
   }
   const local = new LocalReader({ leader: () => 'NOT_LEADER_OR_FOLLOWER' })
   return new ClusterReader(options as unknown as ClusterAccessOptions, local, {
-    copy: () => ({ replica }) as FollowerReader
+    followerReader: () => ({ replica }) as FollowerReader
   })
 }
 

@@ -32,9 +32,9 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
     directories: [directory],
     retentionClock: new RetentionClock({
       clock: time,
-      limits: () => ({ jumpMs: 10 * MINUTE_MS, patienceMs: HOUR_MS }),
+      limits: () => ({ jumpMs: 10 * MINUTE_MS, confirmMs: HOUR_MS }),
       lastTrustedMs: null,
-      probe: { stepped() {}, believed() {}, behind() {} }
+      probe: { stepped() {}, trusted() {}, behind() {} }
     }),
     retentionCheckMs: () => 5 * MINUTE_MS,
     checkpointMs: () => MINUTE_MS,
@@ -114,7 +114,7 @@ test('periodic tasks skip an idle partition', async () => {
   const leader = plane.partitions.leader('t', 7) as Leadership
   const failed = vi.fn()
   plane.disk.stallSyncs()
-  leader.whenCommitted(leader.appendOwn(batchOf(['a'])), 600, { committed() {}, failed })
+  leader.whenCommitted(leader.appendInternal(batchOf(['a'])), 600, { committed() {}, failed })
   plane.clock.advance(1_000)
   expect(failed.mock.calls).toEqual([['REQUEST_TIMED_OUT']])
   expect(new Set(expired.mock.contexts)).toEqual(new Set([leader]))
@@ -125,7 +125,7 @@ test('records without a waiter are fsynced after flush.ms', async () => {
   const log = { ...LOG_CONFIG_DEFAULTS, flushMs: 5_000 }
   const plane = await setup({ settings: { log, flushPolicy: 'os' } })
   const leader = plane.partitions.leader('t', 0) as Leadership
-  leader.appendOwn(batchOf(['a']))
+  leader.appendInternal(batchOf(['a']))
   plane.clock.advance(4_900)
   await plane.settle()
   expect(leader.replica.log.durableEndOffset).toBe(0)

@@ -1,6 +1,6 @@
 // When a leader commits an append, and how it handles one that fails.
 import { RecordBatchBuilder, recompressBatch } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import { expect, test } from 'vitest'
 import { batchOf, Leadership, newReplica, settle } from './replication/replicas.ts'
 
@@ -16,7 +16,7 @@ test.each([
     let latencyCount = 0
     Object.assign(replica, { probe: { ...replica.probe, committed: () => latencyCount++ } })
     const leadership = new Leadership(replica, 1)
-    leadership.commitLater(leadership.appendOwn(batchOf('a')))
+    leadership.commitLater(leadership.appendInternal(batchOf('a')))
     expect([replica.highWatermark, latencyCount]).toEqual([count, count])
     await settle()
     expect([replica.highWatermark, latencyCount]).toEqual([1, 1])
@@ -30,7 +30,7 @@ test('a sequence gap does not count as a disk failure', () => {
     leadership.appendFromClient(builder.build({ producerId: 7, producerEpoch: 0, baseSequence }), API_VERSION)
   }
   produce(0)
-  expect(() => produce(5)).toThrow(AppendRefused)
+  expect(() => produce(5)).toThrow(AppendError)
   expect(leadership.isAppendFailing).toBe(false)
 })
 

@@ -20,7 +20,7 @@ test.for([deleted, moved])('a partition that is open may be dropped during the s
   const image = new MetadataState()
   image.restore((plane.controller.image as MetadataState).records())
   image.applyAll(change(image))
-  Array.from(plane.partitions.straySteps(image))
+  Array.from(plane.partitions.cleanUpDirectories(image))
   expect(disk.exists('/data/t-0')).toBe(true)
   plane.partitions.apply(image, ['t'])
   expect(disk.list('/data').filter(({ name }) => name.startsWith('t-0'))).toEqual([])

@@ -11,7 +11,7 @@ test('a log is verified once this process has had it in the ISR, until corruptio
     return reportReplica(replica).condition
   }
   expect([[1], [1, 2], [1]].map(conditionWith)).toEqual(['intact', 'verified', 'verified'])
-  replica.damaged(new Error('CRC mismatch'), 1)
+  replica.markCorrupt(new Error('CRC mismatch'), 1)
   expect(reportReplica(replica).condition).toBe('damaged')
 })
 
@@ -20,7 +20,7 @@ test('only a log whose records were all deleted reports their epoch', () => {
   expect(reportReplica(replica)).not.toHaveProperty('deletedEpoch')
   replica.appendAsFollower(batchAt(0, 'a'), 1)
   expect(reportReplica(replica)).not.toHaveProperty('deletedEpoch')
-  replica.commitFollowed(1)
+  replica.updateHighWatermark(1)
   replica.moveLogStart(1)
   expect(reportReplica(replica)).toMatchObject({ lastEpoch: -1, deletedEpoch: 1 })
 })

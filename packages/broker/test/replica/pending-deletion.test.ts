@@ -51,6 +51,6 @@ test('startup resumes an interrupted deletion', async () => {
   partitions.close(false)
   disk.kill()
   const again = await openDataPlane({ disk })
-  Array.from(again.partitions.straySteps(again.controller.image))
+  Array.from(again.partitions.cleanUpDirectories(again.controller.image))
   expect(disk.list('/data').filter(({ name }) => name.startsWith('t-0'))).toEqual([])
 })

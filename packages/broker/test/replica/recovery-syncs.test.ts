@@ -15,7 +15,7 @@ test('the fsyncs of all logs start at once, and the wait ends with the last one'
   for (const log of logs) late.add(log)
   expect(requested).toBe(2)
   let isOver = false
-  void late.over().then(() => {
+  void late.whenDurable().then(() => {
     isOver = true
   })
   for (const log of logs) {

@@ -6,7 +6,7 @@ import { RetentionClock } from '../../src/replica/retention-clock.ts'
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS
-const LIMITS = { jumpMs: 10 * MINUTE_MS, patienceMs: HOUR_MS }
+const LIMITS = { jumpMs: 10 * MINUTE_MS, confirmMs: HOUR_MS }
 /** A clock jump may be accepted this much later than its configured wait. */
 const LATE_MS = HOUR_MS / 64 + 2 * MINUTE_MS
 
@@ -32,7 +32,7 @@ function setup(options: Given = {}) {
         events.push(direction)
         steps.push([wallMs, expectedMs])
       },
-      believed: () => void events.push('trusted'),
+      trusted: () => void events.push('trusted'),
       behind: ms => void (behindMs = ms)
     }
   })
@@ -111,7 +111,7 @@ describe('a jump of the wall clock', () => {
   })
 
   test('is always accepted if the wait is 0', () => {
-    const { clock, retention } = setup({ limits: { patienceMs: 0 } })
+    const { clock, retention } = setup({ limits: { confirmMs: 0 } })
     clock.jumpWall(DAY_MS)
     expect(retention.nowMs()).toBe(clock.wallMs())
   })

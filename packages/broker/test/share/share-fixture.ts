@@ -29,7 +29,7 @@ import type { Session } from '../../src/security/session.ts'
 import type { AcknowledgementBatch } from '../../src/share/acknowledge.ts'
 import type { DeadLetter } from '../../src/share/dead-letter.ts'
 import { SharePartitions } from '../../src/share/share-partitions.ts'
-import type { QueueProbe } from '../../src/share/share-probe.ts'
+import type { SharePartitionProbe } from '../../src/share/share-probe.ts'
 import { StateClient } from '../../src/share/state-client.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
 import { type DataPlane, openDataPlane } from '../data-plane.ts'
@@ -143,7 +143,7 @@ export class ShareFixture {
       builder.append({ key: key ? Buffer.from(key) : null, value: Buffer.from(value), headers, timestamp })
     }
     const leader = this.plane.leader('t', partition)
-    leader.commitLater(leader.appendOwn(builder.build(options)))
+    leader.commitLater(leader.appendInternal(builder.build(options)))
     return this.settle()
   }
 
@@ -166,7 +166,7 @@ export class ShareFixture {
   }
 }
 
-function probeOf({ events }: ShareFixture): QueueProbe {
+function probeOf({ events }: ShareFixture): SharePartitionProbe {
   const count = (name: string, by = 1): void => {
     events[name] = (events[name] ?? 0) + by
   }

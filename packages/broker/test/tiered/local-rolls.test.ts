@@ -28,8 +28,8 @@ function leaderWith(configs: Readonly<Record<string, number>>) {
     const batch = batchOf('x'.repeat(bytes))
     for (const at of [BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT]) batch.writeBigInt64BE(BigInt(clock.wallMs() - ageMs), at)
     recomputeCrc(batch, 0, batch.length)
-    leadership.appendOwn(batch)
-    Array.from(replica.retain(clock.wallMs()))
+    leadership.appendInternal(batch)
+    Array.from(replica.applyRetention(clock.wallMs()))
   }
   return { clock, replica, write }
 }

@@ -17,7 +17,7 @@ function leaderWith(count: number, valueBytes = 1_000_000) {
   const leadership = new Leadership(replica, 0)
   const batch = batchOf('x'.repeat(valueBytes))
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: count * batch.length, maxMessageBytes: batch.length })
-  for (let at = 0; at <= count; at++) leadership.appendOwn(batch)
+  for (let at = 0; at <= count; at++) leadership.appendInternal(batch)
   const objects: Buffer[] = []
   const store = { put: async (_key, parts) => void objects.push(Buffer.concat(parts)) } as ObjectStore
   const turns: (() => void)[] = []
@@ -58,7 +58,7 @@ test('an object ends before 32 MiB and is read over many turns, and the lag coun
 
 test.for<[string, (leadership: Leadership) => void]>([
   ['truncated', ({ replica }) => replica.truncateTo(3)],
-  ['moved', ({ replica }) => replica.continueIn(replica.log, replica.directory)],
+  ['moved', ({ replica }) => replica.replaceLog(replica.log, replica.directory)],
   ['trimmed', leadership => void leadership.deleteRecordsBefore(1)],
   ['deleted', leadership => leadership.end('UNKNOWN_TOPIC_OR_PARTITION')]
 ])('nothing is uploaded from a log that is %s while it is read', async ([, change]) => {
@@ -84,5 +84,5 @@ test('a corrupt leader epoch is not uploaded: a sole replica corrects it, and an
   expect([(await upload())?.lastEpoch, objects[1]]).toEqual([intact?.lastEpoch, objects[0]])
   replica.updateRoles({ index: 0, leader: 1, leaderEpoch: 1, partitionEpoch: 1, replicas: [1, 2], isr: [1] }, 1)
   await expect(upload()).rejects.toThrow('leader epoch')
-  expect([objects.length, replica.isDamaged]).toEqual([2, true])
+  expect([objects.length, replica.needsRepair]).toEqual([2, true])
 })

@@ -11,7 +11,7 @@ import {
   TargetNotEmptyError,
   type TaskHost
 } from '@streambus/backup'
-import { DamagedError, InterruptedError } from '../errors.ts'
+import { CorruptDataError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
@@ -51,7 +51,7 @@ export function exitCodeFor(damage: readonly string[]): number {
 /** Converts an error of the backup package to the CLI error that has its exit code. */
 export function rethrowAsCliError(cause: unknown): never {
   if (cause instanceof BackupUsageError) throw new UsageError(cause.message, { cause })
-  if (cause instanceof CorruptBackupError) throw new DamagedError(cause.message, { cause })
+  if (cause instanceof CorruptBackupError) throw new CorruptDataError(cause.message, { cause })
   if (cause instanceof StoreUnreachableError) throw new UnreachableError(cause.message, { cause })
   if (cause instanceof DiskSpaceError) throw new UsageError(`${cause.message}: ${describeShortage(cause.space)}`)
   if (!(cause instanceof TargetNotEmptyError)) throw cause

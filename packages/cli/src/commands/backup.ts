@@ -15,7 +15,7 @@ import {
 import { WireError } from '@streambus/wire-client'
 import { copiedMetadata } from '../backup/broker-metadata.ts'
 import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
-import { sayTryingAgain, withCluster } from '../cluster.ts'
+import { logRetry, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
@@ -48,7 +48,7 @@ async function runClusterBackup(call: Call<BackupOptions>, target: string): Prom
       target,
       shouldVerify: options.verify !== false,
       retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : undefined,
-      onRetry: error => sayTryingAgain(call, error)
+      onRetry: error => logRetry(call, error)
     })
   )
   const { createdAt, clusterId, partitions, bytes, brokerIds } = manifest

@@ -1,7 +1,7 @@
 // Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
 import { type ConfigEntry, ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
 import { formatBytes, formatDuration } from '@streambus/admin/format'
-import { keptAtMost, shorterLimit } from '@streambus/storage-log'
+import { maxRetained, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 
 export interface RetentionBounds {
@@ -39,7 +39,7 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
     retentionBytes: shorterLimit(number('local.retention.bytes'), settings.retentionBytes)
   }
   const isUploaded = isStreamBus && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
-  const { ms, bytes } = keptAtMost(isUploaded ? { ...settings, local } : settings)
+  const { ms, bytes } = maxRetained(isUploaded ? { ...settings, local } : settings)
   return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
 }
 

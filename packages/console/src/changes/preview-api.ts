@@ -11,7 +11,7 @@ import {
   type Preview,
   parseChange
 } from '@streambus/admin/changes'
-import { type ConsoleAnswer, type ConsoleRequest, errorResponse, forTrusted, json } from '../http.ts'
+import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, json } from '../http.ts'
 
 const ROUTES = '/console/api/admin/'
 const DIFFERENCES_MAX = 200
@@ -31,7 +31,7 @@ export interface AdminRequest extends ConsoleRequest {
 }
 
 /** `tasks` is null during startup and shutdown. */
-export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleAnswer> {
+export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleResponse> {
   if (tasks === null) return errorResponse(ROUTES, 503, 'The broker is starting or shutting down.')
   const { method, path, query } = request
   try {

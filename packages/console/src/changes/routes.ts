@@ -2,7 +2,7 @@
 import {
   type Caller,
   type ChangeAudit,
-  type ConsoleAnswer,
+  type ConsoleResponse,
   errorResponse,
   forTrusted,
   type Handler,
@@ -65,7 +65,7 @@ async function abort(
   { abortTransaction, changed }: ChangeSources,
   caller: Caller,
   target: AbortTarget | null
-): Promise<ConsoleAnswer> {
+): Promise<ConsoleResponse> {
   const route = `${DATA}abort`
   if (target === null) return errorResponse(route, 400, 'The request body does not identify a transaction.')
   const problem = await abortTransaction(target)

@@ -1,5 +1,5 @@
 // The route that previews and runs a redrive of dead letters.
-import { type ConsoleAnswer, type ConsoleRequest, errorResponse, parseJsonObject } from '../http.ts'
+import { type ConsoleRequest, type ConsoleResponse, errorResponse, parseJsonObject } from '../http.ts'
 import { recordStoreOf } from '../records/log-source.ts'
 import { positionOf, readQuery } from '../records/query.ts'
 import type { RecordStore } from '../records/record-store.ts'
@@ -20,7 +20,7 @@ export class DeadLettersApi {
     this.#logs = recordStoreOf(sources.logs)
   }
 
-  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleResponse {
     const host = this.#host
     const request = readRequest(query, parseJsonObject<DeadLetterReport>(body).ends ?? null)
     if (typeof request === 'string') return errorResponse(ROUTE, 400, request)

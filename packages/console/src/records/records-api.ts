@@ -5,8 +5,8 @@ import type { BrokerFacts } from '../broker-facts.ts'
 import {
   type Caller,
   type ChangeAudit,
-  type ConsoleAnswer,
   type ConsoleRequest,
+  type ConsoleResponse,
   errorResponse,
   isNonNegativeInteger,
   json,
@@ -66,7 +66,7 @@ export class RecordsApi {
   }
 
   /** A POST has `from` in its body, because the cursor of many partitions is too long for a URL. */
-  async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
+  async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleResponse> {
     const { from } = parseJsonObject<{ from: unknown }>(body)
     const query = readQuery(typeof from === 'string' ? withFrom(parameters, from) : parameters)
     if (typeof query === 'string') return errorResponse(ROUTE, 400, query)
@@ -86,7 +86,7 @@ export class RecordsApi {
     return this.#stream(() => scan(query, this.#store, this.#host, keep), signal)
   }
 
-  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
+  redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleResponse {
     const request = readRedrive(query, parseJsonObject<RedriveBody>(body))
     if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const { topic } = request.query
@@ -100,7 +100,7 @@ export class RecordsApi {
     return this.#stream(() => redrive(request, this.#store, this.#host, audit), signal)
   }
 
-  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
+  async produce({ body, caller }: ConsoleRequest): Promise<ConsoleResponse> {
     const produced = readProduced(body)
     if (produced === null) return errorResponse(ROUTE, 400, 'The request body is not a valid record.')
     const { topic } = produced
@@ -134,12 +134,12 @@ export class RecordsApi {
     }
   }
 
-  #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleAnswer | null {
+  #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleResponse | null {
     const reason = this.#host.topicRefusal?.(operation, topic) ?? null
     return reason === null ? null : errorResponse(ROUTE, 403, reason)
   }
 
-  #stream(begin: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>, signal: AbortSignal): ConsoleAnswer {
+  #stream(begin: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>, signal: AbortSignal): ConsoleResponse {
     return streamLines(begin, { host: this.#host, signal, route: ROUTE })
   }
 }
@@ -148,7 +148,7 @@ export class RecordsApi {
 export function streamLines(
   begin: () => AsyncIterable<object>,
   { host, signal, route }: { readonly host: RecordsSources; readonly signal: AbortSignal; readonly route: string }
-): ConsoleAnswer {
+): ConsoleResponse {
   const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
   async function* lines(): AsyncGenerator<string, void> {
     try {

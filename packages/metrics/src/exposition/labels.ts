@@ -1,5 +1,5 @@
 // Writes the names and labels in front of the values in a scrape, with special characters escaped.
-import { spellBound } from '../buckets.ts'
+import { formatBound } from '../buckets.ts'
 import { type Cell, Histogram, Summary } from '../cells.ts'
 
 /** The quantiles of Go's go_gc_duration_seconds. */
@@ -37,7 +37,7 @@ export function prefixesOf(name: string, labels: string, cell: Cell): readonly s
   const plain = labels === '' ? '' : `{${labels}}`
   if (cell instanceof Histogram) {
     const before = labels === '' ? '{' : `{${labels},`
-    const bounds = [...cell.bounds.map(spellBound), '+Inf']
+    const bounds = [...cell.bounds.map(formatBound), '+Inf']
     const buckets = bounds.map(bound => `${name}_bucket${before}le="${bound}"} `)
     return [...buckets, `${name}_sum${plain} `, `${name}_count${plain} `]
   }

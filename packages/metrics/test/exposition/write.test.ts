@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import type { Sample, Snapshot } from 'prom-client/lib/registry.js'
 import Registry from 'prom-client/lib/registry.js'
 import { describe, expect, it } from 'vitest'
-import { buckets, spellBound } from '../../src/buckets.ts'
+import { buckets, formatBound } from '../../src/buckets.ts'
 import { catalogue, createBrokerMetrics, Family, Histogram, type MetricKey, Summary } from '../../src/index.ts'
 import { parseOpenMetrics } from '../support/openmetrics.ts'
 import { parseScrape } from '../support/text-format.ts'
@@ -63,7 +63,7 @@ function samplesOf(
   }
   if (!(cell instanceof Histogram)) return [{ labels, value: cell.value }]
   const cumulated = cell.counts.map((_, at) => cell.counts.slice(0, at + 1).reduce((sum, count) => sum + count))
-  const le = [...cell.bounds.map(spellBound), '+Inf']
+  const le = [...cell.bounds.map(formatBound), '+Inf']
   const bucketSamples = cumulated.map((value, at) => ({
     metricName: `${name}_bucket`,
     labels: { ...labels, le: le[at] as string },

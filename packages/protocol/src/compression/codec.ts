@@ -24,7 +24,7 @@ export function codecId(name: CodecName): number {
 /**
  * No stored batch decompresses to more than this, whatever the broker's limit. Readers may treat more as corruption.
  */
-export const UNPACKED_BYTES_MAX = 1024 * 1024 * 1024
+export const DECOMPRESSED_BYTES_MAX = 1024 * 1024 * 1024
 
 /** Compresses as Kafka's clients do, so that all of them can read the result. `none` returns the bytes themselves. */
 export function compress(codec: CodecName, bytes: Buffer): Buffer {

@@ -2,7 +2,7 @@
 import type { CodecName } from '../compression/codec.ts'
 import { type ErrorCode, Errors } from '../errors.ts'
 import * as header from './batch-header.ts'
-import { BatchRefused } from './invalid-record-error.ts'
+import { InvalidRecordError } from './invalid-record-error.ts'
 
 /** Kafka accepts zstd from Produce v7 (KIP-110), because older consumers cannot read it. */
 const ZSTD_API_VERSION_MIN = 7
@@ -16,7 +16,7 @@ export interface HeaderRules {
 
 /**
  * Validates a client's batch header and returns its codec. The checks are in Kafka's order, except that only the magic
- * and length are used before the CRC is verified. Throws `BatchRefused`.
+ * and length are used before the CRC is verified. Throws `InvalidRecordError`.
  */
 export function checkHeader(buffer: Buffer, start: number, end: number, rules: HeaderRules): CodecName {
   checkFrame(buffer, start, end)
@@ -135,5 +135,5 @@ function checkCodec(buffer: Buffer, start: number, apiVersion: number): CodecNam
 }
 
 function reject(error: ErrorCode, message: string): never {
-  throw new BatchRefused(error, message)
+  throw new InvalidRecordError(error, message)
 }

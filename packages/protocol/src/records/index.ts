@@ -4,10 +4,11 @@ export {
   codecId,
   codecName,
   compress,
-  decompress,
-  UNPACKED_BYTES_MAX
+  DECOMPRESSED_BYTES_MAX,
+  decompress
 } from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
+export { BatchRefused, UNPACKED_BYTES_MAX, UnpacksTooLarge } from '../deprecated.ts'
 export { DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
 export {
   type BatchOptions,
@@ -26,7 +27,7 @@ export {
   withoutDeadLetterHeaders
 } from './dead-letter-headers.ts'
 export { IndexedBatch } from './indexed-batch.ts'
-export { BatchRefused, type RecordError, UnpacksTooLarge } from './invalid-record-error.ts'
+export { DecompressionLimitError, InvalidRecordError, type RecordError } from './invalid-record-error.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
 export { MalformedRecords } from './record-cursor.ts'
 export {

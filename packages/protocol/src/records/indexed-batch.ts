@@ -1,6 +1,6 @@
 // A batch whose records can be picked by position and sent as a smaller batch.
 
-import { UNPACKED_BYTES_MAX } from '../compression/codec.ts'
+import { DECOMPRESSED_BYTES_MAX } from '../compression/codec.ts'
 import { recompressBatch } from './batch-builder.ts'
 import * as header from './batch-header.ts'
 import { RecordCursor } from './record-cursor.ts'
@@ -13,12 +13,12 @@ export class IndexedBatch {
   /** Where each record starts, and where the last one ends. */
   readonly #bounds = [header.RECORDS_START]
 
-  /** `select` computes a new CRC, so the caller must check the old one. Throws MalformedRecords or `BatchRefused`. */
+  /** `select` computes a new CRC, so the caller must check the old one. Throws MalformedRecords or `InvalidRecordError`. */
   constructor(batch: Buffer) {
     const count = header.readRecordCount(batch, 0)
     const baseOffset = header.readBaseOffset(batch, 0)
     this.#original = batch
-    this.#uncompressed = count === 0 ? batch : recompressBatch(batch, 'none', UNPACKED_BYTES_MAX)
+    this.#uncompressed = count === 0 ? batch : recompressBatch(batch, 'none', DECOMPRESSED_BYTES_MAX)
     const cursor = new RecordCursor(this.#uncompressed, header.RECORDS_START, this.#uncompressed.length)
     for (cursor.index = 0; cursor.index < count; cursor.index++) {
       const length = cursor.varint()

@@ -11,7 +11,7 @@ export interface RecordError {
 }
 
 /** A batch that must not be appended, with the protocol's error for it. Nothing of the batch was changed. */
-export class BatchRefused extends Error {
+export class InvalidRecordError extends Error {
   override readonly name = 'BatchRefused'
   readonly error: ErrorCode
   /** The individual invalid records, if any. The whole batch is rejected regardless (KIP-467). */
@@ -28,16 +28,16 @@ export class BatchRefused extends Error {
  * The decompressed records exceed `decompressedBytesMax`. If that was only the limit for synchronous validation, the
  * broker continues with `checkLargeBatch`.
  */
-export class UnpacksTooLarge extends BatchRefused {}
+export class DecompressionLimitError extends InvalidRecordError {}
 
 /** Maps a decoding or decompression error to the producer's error. Any other error is a bug, and is returned as is. */
 export function asInvalidRecordError(error: unknown): unknown {
   if (error instanceof MalformedRecords) {
     const recordErrors = error.index < 0 ? [] : [{ index: error.index, message: error.message }]
-    return new BatchRefused(Errors.INVALID_RECORD, error.message, recordErrors)
+    return new InvalidRecordError(Errors.INVALID_RECORD, error.message, recordErrors)
   }
-  if (error instanceof DecompressedTooLarge) return new UnpacksTooLarge(Errors.MESSAGE_TOO_LARGE, error.message)
-  if (error instanceof CorruptCompressedData) return new BatchRefused(Errors.CORRUPT_MESSAGE, error.message)
+  if (error instanceof DecompressedTooLarge) return new DecompressionLimitError(Errors.MESSAGE_TOO_LARGE, error.message)
+  if (error instanceof CorruptCompressedData) return new InvalidRecordError(Errors.CORRUPT_MESSAGE, error.message)
   return error
 }
 

@@ -1,5 +1,5 @@
 // Iterates over the records of a batch, through one reused view or as separate objects.
-import { decompress, UNPACKED_BYTES_MAX } from '../compression/codec.ts'
+import { DECOMPRESSED_BYTES_MAX, decompress } from '../compression/codec.ts'
 import { CorruptCompressedData } from '../compression/compression-error.ts'
 import * as header from './batch-header.ts'
 import { RecordCursor } from './record-cursor.ts'
@@ -83,7 +83,7 @@ export class RecordView {
  * Does not check the CRC. Throws MalformedRecords, CorruptCompressedData or DecompressedTooLarge.
  */
 export function forEachRecord(batch: Buffer, limits: ReadLimits, visit: (record: RecordView) => boolean | void): void {
-  const cursor = openRecords(batch, limits.decompressedBytesMax ?? UNPACKED_BYTES_MAX)
+  const cursor = openRecords(batch, limits.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
   const view = new RecordView(cursor.bytes)
   const count = header.readRecordCount(batch, 0)
   const baseOffset = header.readBaseOffset(batch, 0)

@@ -7,7 +7,7 @@ import * as header from './batch-header.ts'
 import { checkHeader } from './check-header.ts'
 import { checkParts, type Pause } from './check-parts.ts'
 import { RecordCheck } from './check-records.ts'
-import { asInvalidRecordError, BatchRefused, decompressOrReject } from './invalid-record-error.ts'
+import { asInvalidRecordError, decompressOrReject, InvalidRecordError } from './invalid-record-error.ts'
 import { RecordCursor } from './record-cursor.ts'
 
 export interface BatchRules {
@@ -56,7 +56,7 @@ export interface BatchSummary {
 /**
  * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp, timestamp
  * type and CRC are corrected in place where the topic or the records demand it; the records stay as they are. Throws
- * `BatchRefused`, and then has changed nothing.
+ * `InvalidRecordError`, and then has changed nothing.
  */
 export function validateBatch(buffer: Buffer, start: number, end: number, rules: BatchRules): BatchSummary {
   const codec = checkHeader(buffer, start, end, rules)
@@ -90,7 +90,7 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
 
 /**
  * Validates the records of a large batch in chunks, without decompressing all of it into memory. Returns the value for
- * `checkedMaxTimestamp`. `batch` must not change meanwhile. Rejects with `BatchRefused`.
+ * `checkedMaxTimestamp`. `batch` must not change meanwhile. Rejects with `InvalidRecordError`.
  */
 export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: Pause): Promise<number> {
   const codec = checkHeader(batch, 0, batch.length, rules)
@@ -112,7 +112,7 @@ function compressedRecords(
 ): Buffer {
   const records = buffer.subarray(start + header.RECORDS_START, end)
   const problem = codec === 'lz4' ? lz4ProblemForJava(records) : null
-  if (problem !== null) throw new BatchRefused(Errors.INVALID_RECORD, problem)
+  if (problem !== null) throw new InvalidRecordError(Errors.INVALID_RECORD, problem)
   return records
 }
 
@@ -140,18 +140,18 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
 }
 
 /** As in Kafka, an invalid timestamp takes precedence over a missing key. */
-function invalidRecordsError(check: RecordCheck): BatchRefused {
+function invalidRecordsError(check: RecordCheck): InvalidRecordError {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
   const first = check.errors[0]
   const message = `${check.errorCount} record(s) rejected; record ${first?.index}: ${first?.message}`
-  return new BatchRefused(error, message, check.errors)
+  return new InvalidRecordError(error, message, check.errors)
 }
 
 function checkMaxTimestamp(maxTimestamp: number, rules: BatchRules): void {
   if (maxTimestamp === header.NONE) return
   if (maxTimestamp >= timestampMin(rules) && maxTimestamp <= timestampMax(rules)) return
   const range = `${timestampMin(rules)} … ${timestampMax(rules)}`
-  throw new BatchRefused(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
+  throw new InvalidRecordError(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
 }
 
 /** Clamped, because the settings go up to 2^63 − 1 but timestamps must be safe integers. */

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
-  BatchRefused,
   type BatchRules,
   compress,
+  InvalidRecordError,
   RecordBatchBuilder,
   readRecords,
   validateBatch
@@ -301,7 +301,7 @@ describe('random corruption', () => {
           try {
             validateBatch(damaged, 0, damaged.length, rule)
           } catch (error) {
-            if (!(error instanceof BatchRefused)) throw error
+            if (!(error instanceof InvalidRecordError)) throw error
           }
         }
       ),
@@ -320,7 +320,7 @@ describe('random corruption', () => {
           try {
             return validate(batch) === null
           } catch (error) {
-            return error instanceof BatchRefused
+            return error instanceof InvalidRecordError
           }
         })()
         if (!isRefused) expect(readRecords(batch)).toHaveLength(3)

@@ -3,10 +3,10 @@ import * as fc from 'fast-check'
 import {
   type BatchOptions,
   type BatchRecord,
-  BatchRefused,
   type BatchRules,
   type BatchSummary,
   type CodecName,
+  InvalidRecordError,
   RecordBatchBuilder,
   type RecordInput,
   recomputeCrc,
@@ -34,11 +34,11 @@ export function validate(batch: Buffer, rules: Partial<BatchRules> = {}): BatchS
 }
 
 /** The error with which `batch` is rejected. Fails if it is accepted. */
-export function rejectionOf(batch: Buffer, rules: Partial<BatchRules> = {}): BatchRefused {
+export function rejectionOf(batch: Buffer, rules: Partial<BatchRules> = {}): InvalidRecordError {
   try {
     validate(batch, rules)
   } catch (error) {
-    if (error instanceof BatchRefused) return error
+    if (error instanceof InvalidRecordError) return error
     throw error
   }
   throw new Error('the batch was accepted')

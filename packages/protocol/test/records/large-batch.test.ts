@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkParts } from '../../src/records/check-parts.ts'
 import { RecordCheck } from '../../src/records/check-records.ts'
-import { BatchRefused, checkLargeBatch, RECORDS_START } from '../../src/records/index.ts'
+import { checkLargeBatch, InvalidRecordError, RECORDS_START } from '../../src/records/index.ts'
 import { RecordCursor } from '../../src/records/record-cursor.ts'
 import { anyRecords, batchOf, CODECS, NOW_MS, RULES, record, validate } from './batches.ts'
 
@@ -61,6 +61,6 @@ test.each(CODECS)('a batch of %s that is large when decompressed', async codec =
   expect(validate(batch, { ...rules, checkedMaxTimestamp, decompressedBytesMax: 1 }).recordCount).toBe(30)
   const rejection = checkLargeBatch(batch, { ...rules, isCompacted: true, decompressedBytesMax: 5_000_000 }, never)
   if (codec === 'none') return expect(await rejection).toBe(NOW_MS + 29)
-  await expect(rejection).rejects.toThrow(BatchRefused)
+  await expect(rejection).rejects.toThrow(InvalidRecordError)
   await expect(rejection).rejects.toMatchObject({ error: { name: 'MESSAGE_TOO_LARGE' } })
 })

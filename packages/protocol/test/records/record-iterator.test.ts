@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
-  BatchRefused,
   CorruptCompressedData,
   DecompressedTooLarge,
   forEachRecord,
+  InvalidRecordError,
   MalformedRecords,
   readRecords,
   setMaxTimestampAndType
@@ -87,7 +87,7 @@ describe('corruption', () => {
         try {
           readRecords(batch)
         } catch (error) {
-          expect(error).not.toBeInstanceOf(BatchRefused)
+          expect(error).not.toBeInstanceOf(InvalidRecordError)
           const isNamed = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge].some(
             name => error instanceof name
           )

@@ -121,12 +121,12 @@ export class Leader {
     this.#reads.add(id)
   }
 
-  rejectReads(): ReadAnswer[] {
+  rejectReads(): ReadState[] {
     return this.#reads.rejectAll()
   }
 
   /** Advances the commit index, and returns the reads for which a majority has confirmed the leadership. */
-  advanceCommitIndex(): ReadAnswer[] {
+  advanceCommitIndex(): ReadState[] {
     const { log, durability, commitIndex, term } = this.#state
     const index = this.#quorumValue(durability.durableIndex, follower => follower.matchIndex)
     // Entries of earlier terms are never committed by counting replicas: a later leader could still replace them.
@@ -236,7 +236,7 @@ export class Leader {
   }
 }
 
-export interface ReadAnswer {
+export interface ReadState {
   readonly id: number
   /** The read may be served once this index is applied. Null if this node lost leadership; the caller must retry. */
   readonly index: number | null
@@ -266,14 +266,14 @@ class PendingReads {
   }
 
   /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
-  confirmed(round: number): ReadAnswer[] {
+  confirmed(round: number): ReadState[] {
     if (this.#inFlight === null || this.#inFlight.round > round) return []
     const { ids, index } = this.#inFlight
     this.#inFlight = null
     return ids.map(id => ({ id, index }))
   }
 
-  rejectAll(): ReadAnswer[] {
+  rejectAll(): ReadState[] {
     const ids = [...(this.#inFlight?.ids ?? []), ...this.#waiting]
     this.#inFlight = null
     this.#waiting = []

@@ -12,7 +12,7 @@ import {
   type VoteState
 } from './entry.ts'
 import { Follower } from './follower.ts'
-import { Leader, type ReadAnswer } from './leader.ts'
+import { Leader, type ReadState } from './leader.ts'
 import { RaftLog } from './log.ts'
 import { applyChange, type MembershipChange } from './membership.ts'
 import { isFromLeader, type Message, type PreVoteResponse, type SnapshotOffer } from './messages.ts'
@@ -46,7 +46,7 @@ export interface RaftOptions {
  * - `not-caught-up`: the learner lags too far to become a voter.
  * - `senseless`: the membership change or transfer target is invalid, or the change has no effect.
  */
-export type Refusal =
+export type Rejection =
   | 'not-leader'
   | 'handing-over'
   | 'busy'
@@ -70,7 +70,7 @@ export interface Ready {
   readonly messages: readonly Message[]
   /** The entries to apply, in order. They are committed, and durable on this node. */
   readonly committed: readonly Entry[]
-  readonly reads: readonly ReadAnswer[]
+  readonly reads: readonly ReadState[]
   /** A snapshot to fetch, store and pass to `snapshotInstalled`. It is repeated until it is no longer needed. */
   readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
 }
@@ -83,7 +83,7 @@ export class Raft {
   #appliedIndex: number
   /** Bytes of retained entries, including those that the snapshot covers. */
   #keptBytes = 0
-  #reads: ReadAnswer[] = []
+  #reads: ReadState[] = []
   #wantedSnapshot: Ready['wantedSnapshot'] = null
 
   constructor(options: RaftOptions) {
@@ -205,14 +205,14 @@ export class Raft {
   /**
    * Appends a command and returns its position. The entry may still be lost if the leader changes before the commit.
    */
-  propose(command: Uint8Array): Position | Refusal {
+  propose(command: Uint8Array): Position | Rejection {
     const rejection = this.#checkProposal(command.length)
     if (rejection !== null) return rejection
     return this.#append({ kind: 'command', command, ...this.#nextPosition() })
   }
 
   /** Appends a membership change. The next change is accepted only after this one is committed. */
-  changeMembership(change: MembershipChange): Position | Refusal {
+  changeMembership(change: MembershipChange): Position | Rejection {
     const rejection = this.#checkProposal(0)
     if (rejection !== null) return rejection
     const { log, commitIndex } = this.#state
@@ -226,7 +226,7 @@ export class Raft {
   }
 
   /** Requests a read index. Returns null if accepted; a later Ready then has the result under the same id. */
-  read(id: number): Refusal | null {
+  read(id: number): Rejection | null {
     if (this.#leader === null) return 'not-leader'
     if (this.#leader.readCount >= this.#state.limits.readsMax) return 'busy'
     this.#leader.read(id)
@@ -237,7 +237,7 @@ export class Raft {
    * Transfers leadership to voter `to`, or to one that the leader picks. Returns null if the transfer has started. It
    * is aborted after one election timeout.
    */
-  transferLeadership(to: NodeId | null = null): Refusal | null {
+  transferLeadership(to: NodeId | null = null): Rejection | null {
     if (this.#leader === null) return 'not-leader'
     return this.#leader.transferLeadership(to) ? null : 'senseless'
   }
@@ -327,7 +327,7 @@ export class Raft {
     return { index: this.#state.log.lastIndex + 1, term: this.term }
   }
 
-  #checkProposal(commandBytes: number): Refusal | null {
+  #checkProposal(commandBytes: number): Rejection | null {
     if (this.#leader === null) return 'not-leader'
     if (this.#leader.isTransferringLeadership) return 'handing-over'
     const { commandBytesMax, uncommittedBytesMax } = this.#state.limits
@@ -420,7 +420,7 @@ export class Raft {
   }
 
   /** @deprecated Use `transferLeadership`. */
-  handOver(to: NodeId | null = null): Refusal | null {
+  handOver(to: NodeId | null = null): Rejection | null {
     return this.transferLeadership(to)
   }
 }

@@ -3,7 +3,7 @@ import type { Clock, Prng } from '@streambus/base'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
 import type { MembershipChange } from '../core/membership.ts'
 import type { RaftLimits } from '../core/options.ts'
-import { Raft, type Ready, type Refusal, type Role, type StoredState } from '../core/raft.ts'
+import { Raft, type Ready, type Rejection, type Role, type StoredState } from '../core/raft.ts'
 import {
   isTransfer,
   type NodeMessage,
@@ -16,7 +16,7 @@ import { type Outcome, PendingRequests } from './pending-requests.ts'
 import { SnapshotFetch } from './snapshot-fetch.ts'
 
 /** A node's role, its term, and the leader that it knows. */
-export interface Standing {
+export interface RoleState {
   readonly role: Role
   readonly term: number
   readonly leader: NodeId | null
@@ -41,7 +41,7 @@ export interface DriverOptions<Result> {
   /** Called when the membership changes. */
   readonly onMembership?: (membership: Membership) => void
   /** Called when the role, term or leader changes. */
-  readonly onStanding?: (state: Standing) => void
+  readonly onStanding?: (state: RoleState) => void
   /** Called for each snapshot piece sent to a follower. */
   readonly onPieceSent?: (to: NodeId, piece: SnapshotPiece) => void
   /** Schedules the processing of Readys, to batch the events of one event loop turn. Default: run immediately. */
@@ -62,7 +62,7 @@ export class Driver<Result> {
   #wasLeader = false
   #isLeading = false
   #membership: Membership | null = null
-  #roleState: Standing = { role: 'follower', term: -1, leader: null }
+  #roleState: RoleState = { role: 'follower', term: -1, leader: null }
 
   /** The state machine must already be restored from `stored.snapshot`. */
   constructor(options: DriverOptions<Result>) {
@@ -244,7 +244,7 @@ export class Driver<Result> {
 
 const RETRY_MS_MAX = 50
 /** Rejections that end soon while this node is leader. `not-caught-up` is not one: catching up can take any time. */
-const TRANSIENT_REJECTIONS: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
+const TRANSIENT_REJECTIONS: ReadonlySet<Rejection> = new Set(['change-pending', 'not-ready', 'busy'])
 
 /**
  * Resolves with null once the change is committed, or with the reason for its rejection. `unknown` means that this node
@@ -255,7 +255,7 @@ export async function changeMembers(
   change: MembershipChange,
   clock: Clock,
   isStopped: () => boolean = () => false
-): Promise<Refusal | 'unknown' | null> {
+): Promise<Rejection | 'unknown' | null> {
   const { raft } = driver
   let delayMs = 1
   // A change usually commits within one round trip, so the first pauses are short.

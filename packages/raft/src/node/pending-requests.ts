@@ -1,7 +1,7 @@
 // Tracks the callers that wait for a proposal or a read.
 import type { Entry, Position } from '../core/entry.ts'
-import type { ReadAnswer } from '../core/leader.ts'
-import type { Refusal } from '../core/raft.ts'
+import type { ReadState } from '../core/leader.ts'
+import type { Rejection } from '../core/raft.ts'
 
 /**
  * The result of a proposal or read. `unknown` means that this node lost leadership or shut down, so the command may or
@@ -9,7 +9,7 @@ import type { Refusal } from '../core/raft.ts'
  */
 export type Outcome<Result> =
   | { readonly isDone: true; readonly result: Result }
-  | { readonly isDone: false; readonly why: Refusal | 'unknown' }
+  | { readonly isDone: false; readonly why: Rejection | 'unknown' }
 
 type Done<Result> = (outcome: Outcome<Result>) => void
 
@@ -40,7 +40,7 @@ export class PendingRequests<Result> {
     proposal.done(proposal.term === term ? { isDone: true, result } : { isDone: false, why: 'unknown' })
   }
 
-  handleReadState({ id, index }: ReadAnswer): void {
+  handleReadState({ id, index }: ReadState): void {
     const done = this.#unconfirmedReads.get(id)
     if (done === undefined) return
     this.#unconfirmedReads.delete(id)

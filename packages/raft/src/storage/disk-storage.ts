@@ -1,6 +1,6 @@
 // A node's disk storage: vote, log and snapshots, and their recovery at startup.
 import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streambus/base'
-import { AppendRefused, type IndexFiles, isShortage, type LogProbe } from '@streambus/storage-log'
+import { AppendError, type IndexFiles, isResourceExhausted, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
 import { EMPTY_MEMBERSHIP, isVoter, membershipIn } from '../core/membership.ts'
@@ -25,7 +25,7 @@ export interface DiskStorageOptions {
    * Provides the initial state of a single-node cluster, whose `identity` must be the same at every startup. The state
    * is written first. After a crash it is either complete, or this function is called again.
    */
-  readonly founding?: (() => Founding) | undefined
+  readonly founding?: (() => BootstrapState) | undefined
   /** Called after a disk failure. Any unsynced write may be lost, so the process must exit. */
   readonly onFatal: (error: Error) => void
   /** Frees reserved space when the disk is full. Returns false if none is left. Default: no reserve. */
@@ -39,7 +39,7 @@ export interface DiskStorageOptions {
   readonly snapshotProbe?: SnapshotProbe
 }
 
-export interface Founding {
+export interface BootstrapState {
   /** The commands that build the initial state from an empty state machine. */
   readonly commands: readonly Uint8Array[]
   /** The index of the first entry, and the initial term. Leaders are elected in higher terms. */
@@ -373,8 +373,8 @@ function differs(found: StoredVote, recovered: StoredVote): boolean {
 }
 
 function isOutOfResources(error: unknown): error is Error {
-  const cause = error instanceof AppendRefused ? error.cause : error
-  return cause instanceof DiskError && isShortage(cause)
+  const cause = error instanceof AppendError ? error.cause : error
+  return cause instanceof DiskError && isResourceExhausted(cause)
 }
 
 function isSoleVoter(id: NodeId, membership: Membership): boolean {

@@ -3,13 +3,13 @@ import { assert, type Clock, type Disk, type DiskError, microtask, readWhole } f
 import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
   type IndexFiles,
-  type KeptTail,
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
   LogCorrupt,
   type LogProbe,
-  SILENT_LOG_PROBE
+  SILENT_LOG_PROBE,
+  type TornTail
 } from '@streambus/storage-log'
 import type { Entry, Position } from '../core/entry.ts'
 import { DurableMark } from './durable-mark.ts'
@@ -255,7 +255,7 @@ export class EntryLog {
   }
 
   /** Runs before recovery truncates the tail, so that the evidence of a lost entry survives another crash. */
-  #markIfCorrupt(tail: KeptTail): void {
+  #markIfCorrupt(tail: TornTail): void {
     if (!isCorruptTail(this.#options.disk, tail)) return
     this.#expectedEndOffset = tail.fromOffset + 1
     this.#mark.reset(this.#expectedEndOffset)
@@ -278,7 +278,7 @@ export class EntryLog {
  * Filters two false alarms from a probe. Preallocated zeros are not a torn tail, so only saved tail bytes are reported.
  * A gap from offset 0 is normal, because the log starts after a snapshot; `LogRecovery` checks that the two connect.
  */
-function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): LogProbe {
+function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
   let setAsideBytes = 0
   return {
     ...probe,
@@ -308,7 +308,7 @@ const TRAILING_ZEROS_MAX = 16
  * Whether the first batch of a tail that recovery is about to truncate had reached the disk completely. A sector that
  * a power loss dropped reads as zeros, so an invalid batch without such a sector was corrupted later. Throws DiskError.
  */
-function isCorruptTail(disk: Disk, { path, hasBatches }: KeptTail): boolean {
+function isCorruptTail(disk: Disk, { path, hasBatches }: TornTail): boolean {
   if (hasBatches) return false
   const bytes = readWhole(disk, path)
   // The file's name has the tail's position in its segment.

@@ -28,7 +28,7 @@ export interface HandshakeRequest {
   readonly incarnation?: string
 }
 
-export interface Welcome {
+export interface HandshakeResponse {
   readonly id: NodeId
   readonly cluster: string
   /** Identifies the process: a different value means that the previous process has exited. */
@@ -50,24 +50,28 @@ export async function handshake(
   address: string,
   request: HandshakeRequest,
   sockets: Pick<Sockets, 'dial'>
-): Promise<Welcome> {
-  const { socket, response } = await greet(address, request, sockets)
+): Promise<HandshakeResponse> {
+  const { socket, response } = await connectToPeer(address, request, sockets)
   socket.destroy()
   return response
 }
 
 /** Performs an anonymous handshake, for a node without a cluster id. `greeting` has the response to `question`. */
-export function whoIsAt(address: string, sockets: Pick<Sockets, 'dial'>, question = ''): Promise<Welcome> {
+export function identifyPeer(
+  address: string,
+  sockets: Pick<Sockets, 'dial'>,
+  question = ''
+): Promise<HandshakeResponse> {
   const anonymous = { cluster: '', from: '', address: '', to: null, question }
   return handshake(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...anonymous }, sockets)
 }
 
 /** Connects and performs the handshake. The caller must attach its listeners to the socket immediately. */
-export function greet(
+export function connectToPeer(
   address: string,
   request: HandshakeRequest,
   sockets: Pick<Sockets, 'dial'>
-): Promise<{ readonly socket: Socket; readonly response: Welcome }> {
+): Promise<{ readonly socket: Socket; readonly response: HandshakeResponse }> {
   return new Promise((resolve, reject) => {
     const socket = sockets.dial(address)
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
@@ -100,7 +104,7 @@ export function greet(
 export function rejectionReason(
   request: HandshakeRequest,
   own: { readonly cluster: string; readonly id: NodeId }
-): Welcome['refusal'] {
+): HandshakeResponse['refusal'] {
   if (request.version !== WIRE_VERSION) return 'another version'
   const isDiscovery = request.cluster === '' && request.to === null
   if (request.cluster !== own.cluster && !isDiscovery) return 'another cluster'
@@ -121,7 +125,7 @@ export function parseHandshakeRequest(bytes: Buffer): HandshakeRequest | null {
   return isValid ? (value as unknown as HandshakeRequest) : null
 }
 
-export function parseHandshakeResponse(bytes: Buffer): Welcome | null {
+export function parseHandshakeResponse(bytes: Buffer): HandshakeResponse | null {
   const value = parse(bytes)
   const isValid =
     typeof value?.['id'] === 'string' &&
@@ -130,7 +134,7 @@ export function parseHandshakeResponse(bytes: Buffer): Welcome | null {
     typeof value['incarnation'] === 'string' &&
     typeof value['isNew'] === 'boolean' &&
     (value['refusal'] === null || typeof value['refusal'] === 'string')
-  return isValid ? (value as unknown as Welcome) : null
+  return isValid ? (value as unknown as HandshakeResponse) : null
 }
 
 function parse(bytes: Buffer): Record<string, unknown> | null {

@@ -6,9 +6,9 @@ import { FrameReader, frame } from './frames.ts'
 import {
   HANDSHAKE_BYTES_MAX,
   type HandshakeRequest,
+  type HandshakeResponse,
   IDLE_TIMEOUT_MS,
-  parseHandshakeResponse,
-  type Welcome
+  parseHandshakeResponse
 } from './handshake.ts'
 import type { Socket } from './sockets.ts'
 
@@ -145,7 +145,7 @@ export class Link {
     }
   }
 
-  #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: Welcome): void {
+  #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: HandshakeResponse): void {
     this.#isFirstAttempt = false
     const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
     // A different process now has the address, so the previous one has exited.

@@ -35,14 +35,14 @@ export function plainSockets(): Sockets {
 }
 
 /** Receives the peer's address, and an OpenSSL error or the error that its certificate is not a member's. */
-export type OnRefused = (address: string, error: NodeJS.ErrnoException) => void
+export type TlsErrorListener = (address: string, error: NodeJS.ErrnoException) => void
 
 /**
  * Creates mTLS sockets. If `given` is a function, it is called for each connection, so that certificates can be
  * rotated. `onTlsError` is called when a connection fails because one side does not use TLS or has an untrusted
  * certificate.
  */
-export function tlsSockets(given: TlsFiles | (() => TlsFiles), onTlsError: OnRefused = () => {}): Sockets {
+export function tlsSockets(given: TlsFiles | (() => TlsFiles), onTlsError: TlsErrorListener = () => {}): Sockets {
   // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
   const files = typeof given === 'function' ? given : (): TlsFiles => given

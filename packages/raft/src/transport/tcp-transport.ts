@@ -4,14 +4,14 @@ import type { Member, NodeId } from '../core/entry.ts'
 import type { ApplicationMessage, NodeMessage } from '../node/interfaces.ts'
 import { FrameReader, frame } from './frames.ts'
 import {
-  greet,
+  connectToPeer,
   HANDSHAKE_BYTES_MAX,
   type HandshakeRequest,
+  type HandshakeResponse,
   handshake,
   IDLE_TIMEOUT_MS,
   parseHandshakeRequest,
   rejectionReason,
-  type Welcome,
   WIRE_VERSION
 } from './handshake.ts'
 import { Link } from './link.ts'
@@ -162,12 +162,12 @@ export class TcpTransport {
     const address = this.#links.get(to)?.address
     if (address === undefined) throw new Error(`node ${to} is unknown`)
     const request = { ...this.#handshakeRequest(to), isForProgram: true }
-    const { socket } = await greet(address, request, this.#options.sockets)
+    const { socket } = await connectToPeer(address, request, this.#options.sockets)
     return socket
   }
 
   /** Identifies the node at an address. Rejects if it is unreachable or rejects the handshake. */
-  handshake(address: string): Promise<Welcome> {
+  handshake(address: string): Promise<HandshakeResponse> {
     return handshake(address, this.#handshakeRequest(null), this.#options.sockets)
   }
 
@@ -264,7 +264,7 @@ export class TcpTransport {
       isNew: this.#options.isNew(),
       refusal,
       greeting: greeting(request.question ?? '')
-    } satisfies Welcome
+    } satisfies HandshakeResponse
     socket.write(frame(Buffer.from(JSON.stringify(response))))
     if (refusal !== null) {
       socket.end()
@@ -283,7 +283,7 @@ export class TcpTransport {
     return request
   }
 
-  #rejectionReason(request: HandshakeRequest): Welcome['refusal'] {
+  #rejectionReason(request: HandshakeRequest): HandshakeResponse['refusal'] {
     if (request.cluster === this.#options.cluster && this.#options.isLost?.(request.from) === true)
       return 'another quorum'
     return rejectionReason(request, this.#options) ?? (this.#isDuplicateProcess(request) ? 'another process' : null)
@@ -328,7 +328,7 @@ export class TcpTransport {
   }
 
   /** @deprecated Use `handshake`. */
-  meet(address: string): Promise<Welcome> {
+  meet(address: string): Promise<HandshakeResponse> {
     return this.handshake(address)
   }
 }

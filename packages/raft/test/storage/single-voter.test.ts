@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { Entry, Membership } from '../../src/core/entry.ts'
-import { DiskStorage, type Founding, type OpenedStorage } from '../../src/storage/disk-storage.ts'
+import { type BootstrapState, DiskStorage, type OpenedStorage } from '../../src/storage/disk-storage.ts'
 import { VoteFile } from '../../src/storage/vote-file.ts'
 
 const ALONE: Membership = { voters: [{ id: 'n1', address: '' }], learners: [] }
-const founding = (): Founding => ({ commands: [Buffer.from('one')], at: { index: 5, term: 3 } })
+const founding = (): BootstrapState => ({ commands: [Buffer.from('one')], at: { index: 5, term: 3 } })
 
 interface NodeHistory {
   readonly disk: MemoryDisk
@@ -19,7 +19,7 @@ interface NodeHistory {
 const damage: string[] = []
 const holes: Hole[] = []
 
-function open(disk: MemoryDisk, found: (() => Founding) | null = founding): Promise<OpenedStorage> {
+function open(disk: MemoryDisk, found: (() => BootstrapState) | null = founding): Promise<OpenedStorage> {
   return DiskStorage.open({
     ...(found && { founding: found }),
     disk,

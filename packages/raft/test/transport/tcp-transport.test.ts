@@ -2,7 +2,7 @@ import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
 import { afterEach, expect, test, vi } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
-import { plainSockets, TcpTransport, whoIsAt } from '../../src/network.ts'
+import { identifyPeer, plainSockets, TcpTransport } from '../../src/network.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
 import { frame } from '../../src/transport/frames.ts'
 import type { TcpTransportOptions } from '../../src/transport/tcp-transport.ts'
@@ -111,7 +111,7 @@ test('a node without a cluster can discover the cluster at an address', async ()
   const { address } = await start('a', options, ':0')
   expect(address).toMatch(/^localhost:[1-9]\d+$/)
   const welcome = { id: 'a', cluster: 'test', greeting: 'welcome home' }
-  expect(await whoIsAt(address, plainSockets(), 'home')).toMatchObject(welcome)
+  expect(await identifyPeer(address, plainSockets(), 'home')).toMatchObject(welcome)
 })
 
 test('the first frame to a peer is the handshake response, however late its request is', async () => {

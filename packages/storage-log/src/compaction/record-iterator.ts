@@ -1,11 +1,11 @@
 // Finds the positions of the records, keys and values in a batch, for compaction.
 import {
   CorruptCompressedData,
+  DECOMPRESSED_BYTES_MAX,
   DecompressedTooLarge,
   decompress,
   HEADER_BYTES,
-  readCodec,
-  UNPACKED_BYTES_MAX
+  readCodec
 } from '@streambus/protocol/records'
 import { RECORD_BYTES_MIN, VarintCursor } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
@@ -79,7 +79,7 @@ function recordsOf(reader: BatchReader): Buffer {
   const stored = bytes.subarray(at + HEADER_BYTES, at + batch.sizeBytes)
   if (codec === 'none') return stored
   try {
-    return decompress(codec, stored, UNPACKED_BYTES_MAX)
+    return decompress(codec, stored, DECOMPRESSED_BYTES_MAX)
   } catch (error) {
     if (error instanceof CorruptCompressedData || error instanceof DecompressedTooLarge)
       throw reader.corrupt(error.message)

@@ -1,7 +1,7 @@
 // A reserve file that is deleted when the disk is full, to leave space for deletions, startup and shutdown.
 import { createCipheriv } from 'node:crypto'
 import { type Disk, DiskError, type DiskFile, scaledBytes } from '@streambus/base'
-import { isDiskFull, isShortage } from '../errors.ts'
+import { isDiskFull, isResourceExhausted } from '../errors.ts'
 
 const FILE = '.ballast'
 export const BALLAST_BYTES = 1024 * 1024
@@ -77,7 +77,7 @@ export class Ballast {
       file.write([incompressible(scaledBytes(BALLAST_BYTES))], 0)
       return true
     } catch (error) {
-      if (!(error instanceof DiskError) || !isShortage(error)) throw error
+      if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
       return false
     } finally {
       file?.close()

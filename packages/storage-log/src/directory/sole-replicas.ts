@@ -1,6 +1,6 @@
 // Records which unreplicated partitions a log directory has had, so that a missing one is not taken for a new one.
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
-import { isShortage } from '../errors.ts'
+import { isResourceExhausted } from '../errors.ts'
 
 /** One line per partition, "index topicId". A torn or corrupt line names no topic, so there is no checksum. */
 export const SOLE_REPLICAS_FILE = '.sole-replicas'
@@ -54,7 +54,7 @@ export class SoleReplicas {
         file.close()
       }
     } catch (error) {
-      if (!(error instanceof DiskError && isShortage(error))) throw error
+      if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
     }
   }
 

@@ -1,6 +1,6 @@
 // The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
 import { type Disk, DiskError } from '@streambus/base'
-import { isShortage } from '../errors.ts'
+import { isResourceExhausted } from '../errors.ts'
 import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
 import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
@@ -70,7 +70,7 @@ export class Journal {
     const isNew = !this.#current.unflushed.has(log)
     const heldCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#waiting.length
     if (isNew && heldCount >= this.#logsMax) {
-      this.turn()
+      this.rotate()
       return false
     }
     this.#waiting.push(log)
@@ -110,7 +110,7 @@ export class Journal {
   }
 
   /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
-  turn(): void {
+  rotate(): void {
     this.#isRotationDue = this.#isBusy
     if (!this.#isBusy) this.#rotate()
   }
@@ -118,7 +118,7 @@ export class Journal {
   /**
    * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
    */
-  async settle(): Promise<void> {
+  async flushLogs(): Promise<void> {
     const logs = new Set([...this.#current.unflushed, ...this.#other.unflushed])
     const flushed = Array.from(
       logs,
@@ -175,7 +175,7 @@ export class Journal {
       if (!this.#writeFrame(logs)) return this.#fallBackToSegmentSync(logs)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      if (isShortage(error)) return this.#fallBackToSegmentSync(logs)
+      if (isResourceExhausted(error)) return this.#fallBackToSegmentSync(logs)
       for (const log of logs) log.synced(error)
       return
     }

@@ -1,6 +1,6 @@
 // Recognizes journal entries whose invalidation was lost, so that a replay never writes them into a newer log.
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
-import { isShortage } from '../errors.ts'
+import { isResourceExhausted } from '../errors.ts'
 import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
 import type { JournalEntry } from './journal-frame.ts'
@@ -22,7 +22,7 @@ export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): b
     return stored.filter((byte, at) => byte !== identity[at]).length > CORRUPT_CHARACTERS_MAX
   } catch (error) {
     // An unreadable partition will go offline, but must not fail the replay of the others.
-    if (!(error instanceof DiskError) || isShortage(error)) throw error
+    if (!(error instanceof DiskError) || isResourceExhausted(error)) throw error
     return false
   }
 }

@@ -1,12 +1,12 @@
 // Finds a log's first record at or after a timestamp, and the record with the largest timestamp.
 
 import {
+  DECOMPRESSED_BYTES_MAX,
   decompress,
   HEADER_BYTES,
   readBaseTimestamp,
   readCodec,
-  readRecordCount,
-  UNPACKED_BYTES_MAX
+  readRecordCount
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import type { BatchScanner } from '../segment/batch-scanner.ts'
@@ -139,7 +139,7 @@ export function firstRecordSince(
     const reason = 'the batch is incomplete, or its compression codec is unknown'
     throw new LogCorrupt({ path: segment.path, position: scanner.position, reason, quarantined: null })
   }
-  const records = decompress(codec, bytes.subarray(HEADER_BYTES), UNPACKED_BYTES_MAX)
+  const records = decompress(codec, bytes.subarray(HEADER_BYTES), DECOMPRESSED_BYTES_MAX)
   const baseTimestamp = readBaseTimestamp(bytes, 0)
   const cursor = new VarintCursor(records)
   for (let left = readRecordCount(bytes, 0); left > 0 && !cursor.isAtEnd; left--) {

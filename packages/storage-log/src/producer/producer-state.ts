@@ -1,6 +1,6 @@
 // Tracks the sequences, epochs and transactions of producers, and rejects batches that are out of order.
 import { ageMs, type TimeSkips } from '@streambus/base'
-import { AppendRefused } from '../errors.ts'
+import { AppendError } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
 /** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
@@ -197,7 +197,7 @@ export class ProducerState {
     if (batch.baseSequence !== expected) throw outOfOrder(batch, expected)
     if (!batch.isTransactional && entry.txnFirstOffset >= 0) {
       const message = `producer ${batch.producerId} has an open transaction; a non-transactional batch is rejected`
-      throw new AppendRefused('INVALID_TXN_STATE', message)
+      throw new AppendError('INVALID_TXN_STATE', message)
     }
     return -1
   }
@@ -228,7 +228,7 @@ export class ProducerState {
     if (entry !== undefined && producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
     if (entry !== undefined && entry.txnFirstOffset >= 0 && producerEpoch === entry.epoch) return
     if (admission === (entry?.markerOffset ?? -1)) return
-    throw new AppendRefused('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
+    throw new AppendError('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
   }
 
   /** Throws AppendError for a marker from a fenced coordinator or producer. */
@@ -238,7 +238,7 @@ export class ProducerState {
     if (producerEpoch < entry.epoch) throw oldEpoch({ producerId, producerEpoch }, entry)
     if (coordinatorEpoch >= entry.coordinatorEpoch) return
     const message = `producer ${producerId}: coordinator epoch ${coordinatorEpoch} is older than ${entry.coordinatorEpoch}`
-    throw new AppendRefused('TRANSACTION_COORDINATOR_FENCED', message)
+    throw new AppendError('TRANSACTION_COORDINATOR_FENCED', message)
   }
 
   /**
@@ -302,15 +302,15 @@ function lastSequenceIn(batch: SequencedBatch): number {
   return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCES
 }
 
-function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendRefused {
-  return new AppendRefused(
+function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendError {
+  return new AppendError(
     'INVALID_PRODUCER_EPOCH',
     `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was fenced by a newer instance`
   )
 }
 
-function outOfOrder(batch: SequencedBatch, expected: number): AppendRefused {
-  return new AppendRefused(
+function outOfOrder(batch: SequencedBatch, expected: number): AppendError {
+  return new AppendError(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
     `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expected}`
   )

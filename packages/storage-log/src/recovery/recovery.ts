@@ -3,7 +3,7 @@ import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@strea
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
 import { CompactionGaps } from '../compaction-gaps.ts'
 import { EpochCache, type EpochStart, readCompactedEpochs } from '../epoch-cache.ts'
-import { isShortage, LogCorrupt } from '../errors.ts'
+import { isResourceExhausted, LogCorrupt } from '../errors.ts'
 import {
   COMPACTED_EPOCHS_FILE,
   CORRUPT_SUFFIX,
@@ -179,7 +179,7 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
     if (isFileDue || unrecorded.length > 0) gaps.record(unrecorded, segments)
   } catch (error) {
     // A full disk must not keep the log offline: the next open finds the same.
-    if (!(error instanceof DiskError && isShortage(error))) throw error
+    if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   }
 }
 
@@ -295,7 +295,7 @@ function saveTornTail(active: Segment, position: number, fileBytes: number): str
     disk.syncDirectory(parentOf(path))
     return path
   } catch (error) {
-    if (!(error instanceof DiskError) || !isShortage(error)) throw error
+    if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
     if (copy !== null) disk.unlink(path)
     return null
   } finally {

@@ -3,7 +3,7 @@ import { assert } from '@streambus/base'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { DiskTrace } from '../../../testkit/src/sim-disk/trace.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
-import { AppendRefused, type CompactionResult, LOG_CONFIG_DEFAULTS, type Log, type LogConfig } from '../../src/index.ts'
+import { AppendError, type CompactionResult, LOG_CONFIG_DEFAULTS, type Log, type LogConfig } from '../../src/index.ts'
 import { type BatchSpec, makeBatch, makeMarker, type TestBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { type Expectation, emptyLedger, type LedgerState, recordsOf, startingAt, type WrittenBatch } from './ledger.ts'
@@ -292,7 +292,7 @@ function isRejected(append: () => unknown): boolean {
     append()
     return false
   } catch (error) {
-    if (error instanceof AppendRefused) return true
+    if (error instanceof AppendError) return true
     throw error
   }
 }

@@ -62,7 +62,7 @@ export function openDisk(disk: MemoryDisk, options: OpenDiskOptions): OpenedDisk
     clock,
     fatal,
     checkpoint() {
-      directory.journal.turn()
+      directory.journal.rotate()
       log.saveCaches()
       saveCheckpoints()
     },

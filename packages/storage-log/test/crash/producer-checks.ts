@@ -1,5 +1,5 @@
 // Checks after a power loss that the log still recognises duplicate and out-of-order batches.
-import { AppendRefused, type AppendResult, type Log } from '../../src/index.ts'
+import { AppendError, type AppendResult, type Log } from '../../src/index.ts'
 import { type BatchSpec, makeBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { replay, type WrittenBatch } from './ledger.ts'
@@ -40,7 +40,7 @@ function isRejected(log: Log, spec: BatchSpec): boolean {
     appendBytes(log, bytes, summary)
     return false
   } catch (error) {
-    return error instanceof AppendRefused && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+    return error instanceof AppendError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   }
 }
 

@@ -62,7 +62,7 @@ class Logs {
   }
 
   checkpoint(): void {
-    this.directory.journal.turn()
+    this.directory.journal.rotate()
     const logs = NAMES.map(topic => {
       const { recoveryPoint, logStartOffset } = this.#log(topic)
       return { topic, partition: 0, recoveryPoint, logStartOffset }
@@ -266,7 +266,7 @@ test('planted: a log that outgrew its journal entry is reported as durable witho
 
 test('a deferred frame does not touch the disk after the journal was closed', () => {
   const { disk, directory, first, endTurn } = waitingLog()
-  directory.journal.turn()
+  directory.journal.rotate()
   first.closeUnclean()
   directory.release()
   const counts = { ...disk.counts }
@@ -296,11 +296,11 @@ test('planted: what was cut comes back out of the journal', () => {
     disk.completeSyncs()
     write(first)
     disk.completeSyncs()
-    directory.journal.turn()
+    directory.journal.rotate()
     disk.completeSyncs()
     first.truncateTo(1)
     for (let i = 0; i < turns; i++) {
-      directory.journal.turn()
+      directory.journal.rotate()
       disk.completeSyncs()
     }
     write(second)
@@ -316,7 +316,7 @@ test('planted: a file of the journal is used again before the logs in it are syn
   disk.completeSyncs()
   const endStall = disk.stallSyncs('a-0')
   for (let i = 0; i < 3; i++) {
-    directory.journal.turn()
+    directory.journal.rotate()
     write(second)
     disk.completeSyncs()
   }
@@ -361,7 +361,7 @@ test('planted: what a start has put back counts as synced', () => {
   const [restored, other] = [open('a'), open('b')]
   expect(restored.logEndOffset).toBe(1)
   for (let i = 0; i < 3; i++) {
-    again.journal.turn()
+    again.journal.rotate()
     write(other)
     disk.completeSyncs()
   }
@@ -391,7 +391,7 @@ test('the files rotate again after a crash', () => {
   for (const log of [first, second]) {
     write(log)
     disk.completeSyncs()
-    directory.journal.turn()
+    directory.journal.rotate()
     disk.completeSyncs()
   }
   disk.kill()
@@ -403,7 +403,7 @@ test('the files rotate again after a crash', () => {
     for (const log of logs) append(log, { valueBytes: 300 })
     for (const log of logs) log.requestSync()
     for (let syncs = 0; syncs < 3; syncs++) disk.completeSyncs()
-    journal.turn()
+    journal.rotate()
     disk.completeSyncs()
   }
   expect(sizes().map((size, i) => (size ?? 0) > (before[i] ?? 0))).toEqual([true, true])
@@ -512,7 +512,7 @@ test('a log that is closed and deleted while others fsync their files is left al
     while (disk.pendingSyncs > 0) disk.completeSyncs()
   }
   completeAll()
-  journal.turn()
+  journal.rotate()
   expect(disk.pendingSyncs).toBe(4)
   const last = logs.at(-1) as Log
   last.closeUnclean()
@@ -547,7 +547,7 @@ test('before shutdown, the logs fsync their segments concurrently', async () => 
     write(log)
     disk.completeSyncs()
   }
-  const settled = directory.journal.settle()
+  const settled = directory.journal.flushLogs()
   expect(disk.pendingSyncs).toBeGreaterThan(1)
   disk.completeSyncs()
   await settled

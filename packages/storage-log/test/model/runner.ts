@@ -1,6 +1,6 @@
 // Applies the steps of a model-based test run to a real log and checks each result.
 import { parseLogFileName } from '../../src/file-names.ts'
-import { AppendRefused, type AppendResult } from '../../src/index.ts'
+import { AppendError, type AppendResult } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { must } from '../crash/contents.ts'
 import { DIRECTORY } from '../helpers.ts'
@@ -211,12 +211,12 @@ function retry(world: World, producer: OracleProducer, { which, slot }: { which:
   })
 }
 
-function refused(world: World, made: TestBatch, errorName: AppendRefused['errorName']): void {
+function refused(world: World, made: TestBatch, errorName: AppendError['errorName']): void {
   let found: string = 'nothing'
   try {
     append(world, made)
   } catch (error) {
-    if (!(error instanceof AppendRefused)) throw error
+    if (!(error instanceof AppendError)) throw error
     found = error.errorName
   }
   const isTooLarge = found === 'RECORD_LIST_TOO_LARGE' && made.bytes.length > world.config.segmentBytes

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { AppendRefused } from '../../src/index.ts'
+import { AppendError } from '../../src/index.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../src/producer/producer-snapshot.ts'
 import { ProducerState, type SequencedBatch } from '../../src/producer/producer-state.ts'
 import { makeMarker } from '../batches.ts'
@@ -24,7 +24,7 @@ function outcome(state: ProducerState, fields: Partial<SequencedBatch>): number 
   try {
     return state.check(batch(fields))
   } catch (error) {
-    if (error instanceof AppendRefused) return error.errorName
+    if (error instanceof AppendError) return error.errorName
     throw error
   }
 }

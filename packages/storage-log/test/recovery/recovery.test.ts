@@ -2,7 +2,7 @@ import { readWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { AppendRefused, type KeptTail, LogCorrupt, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { AppendError, LogCorrupt, SILENT_LOG_PROBE, type TornTail } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, repeat, SMALL, settle } from '../helpers.ts'
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
@@ -77,7 +77,7 @@ test('valid batches after a lost sector are truncated, saved and reported', () =
   // The second sector lies in the second batch.
   overwrite(disk, FIRST_LOG, all => all.fill(0, 512, 1024))
   const kept: [string, number][] = []
-  const probe = { ...SILENT_LOG_PROBE, tailSetAside: ({ path, bytes }: KeptTail) => kept.push([path, bytes]) }
+  const probe = { ...SILENT_LOG_PROBE, tailSetAside: ({ path, bytes }: TornTail) => kept.push([path, bytes]) }
   const { log: again } = openLog(disk, { probe })
   expect(again.logEndOffset).toBe(1)
   const path = `${FIRST_LOG}.${batchBytes}.torn`
@@ -331,7 +331,7 @@ test('an unsynced last batch with a flipped bit is truncated, reported and saved
   disk.kill()
   disk.flipBit(FIRST_LOG, sizeBytes - 5, 3)
   const lastThird = readWhole(disk, FIRST_LOG).subarray((sizeBytes / 3) * 2)
-  const kept: KeptTail[] = []
+  const kept: TornTail[] = []
   const { log: again } = openLog(disk, { probe: { ...SILENT_LOG_PROBE, tailSetAside: tail => kept.push(tail) } })
   expect(again.logEndOffset).toBe(2)
   const path = `${FIRST_LOG}.${(sizeBytes / 3) * 2}.torn`
@@ -369,7 +369,7 @@ test('the first append after a clean start is rejected while the segment cannot 
   first.closeClean()
   const { log } = openLog(disk, { cleanStart: true, recoveryPoint: 1 })
   const endFault = disk.failAlways('read', { code: 'EIO' })
-  expect(() => append(log)).toThrow(AppendRefused)
+  expect(() => append(log)).toThrow(AppendError)
   endFault()
   expect(append(log).baseOffset).toBe(1)
 })

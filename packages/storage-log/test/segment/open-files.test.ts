@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { AppendRefused, type Log, OpenFiles } from '../../src/index.ts'
+import { AppendError, type Log, OpenFiles } from '../../src/index.ts'
 import type { OpenFile } from '../../src/segment/open-files.ts'
 import { append, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
@@ -111,7 +111,7 @@ test('without a descriptor another file is closed; when none can be, the batch i
   expect(append(first).baseOffset).toBe(0)
   // The file has unsynced writes now, and stays open.
   const heal = disk.failAlways('open', { code: 'EMFILE', path: '.log' })
-  expect(() => append(second)).toThrow(AppendRefused)
+  expect(() => append(second)).toThrow(AppendError)
   expect([second.isFailed, second.logEndOffset]).toEqual([false, 0])
   heal()
   expect(append(second).baseOffset).toBe(0)

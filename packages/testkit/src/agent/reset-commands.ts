@@ -46,7 +46,7 @@ export function resetCommands(context: AgentContext): ResetCommands {
         // A new epoch aborts the transaction and waits for its markers.
         if (state === 'Ongoing' || state.startsWith('Prepare'))
           await coordinator.init(transactionalId, { timeoutMs: 1, current: null })
-        await runtime.decide(transactionalId, shard => shard.delete(transactionalId))
+        await runtime.execute(transactionalId, shard => shard.delete(transactionalId))
       })
       await Promise.all(deletions)
       return { cleared, total: topic.partitionCount }
@@ -57,7 +57,7 @@ export function resetCommands(context: AgentContext): ResetCommands {
       const deletions = shards
         .flatMap(shard => [...shard.groups()])
         .map(async ({ groupId }) => {
-          while (!(await runtime.decide(groupId, shard => shard.deleteGroup(groupId, { withMembers: true }))));
+          while (!(await runtime.execute(groupId, shard => shard.deleteGroup(groupId, { withMembers: true }))));
         })
       await Promise.all(deletions)
       return { cleared: shards.length, total: topic.partitionCount }

@@ -93,7 +93,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
       const { partitions } = parts()
       const ends = new Map<string, number>()
       for (const { topic, index } of partitions.offline()) ends.set(`${topic}-${index}`, 0)
-      for (const { replica, isShortOfReplicas } of partitions.leaderships()) {
+      for (const { replica, isUnderMinIsr: isShortOfReplicas } of partitions.leaderships()) {
         const end = isShortOfReplicas ? replica.highWatermark : replica.log.logEndOffset
         ends.set(`${replica.topic}-${replica.index}`, end)
       }

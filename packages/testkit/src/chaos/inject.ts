@@ -1,6 +1,6 @@
 // Counts the client requests of one run, and injects each fault of a schedule at its request.
 import { nodeClock } from '@streambus/base/node'
-import { atMost } from '@streambus/base/scheduling'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Controls } from '../controls.ts'
 import type { RuleAction } from '../faults/fault-state.ts'
 import type { LoggedRequest } from '../faults/types.ts'
@@ -88,7 +88,7 @@ export class Injector {
     // A change fails if it does not apply: there is only one replica, or the group has no members.
     const change = this.#change(due, request).catch(() => void this.injected.splice(this.injected.indexOf(due), 1))
     this.#changes.push(change)
-    await atMost(nodeClock, HOLD_MS_MAX, change)
+    await waitAtMost(nodeClock, HOLD_MS_MAX, change)
   }
 
   async #change({ fault }: ChaosFault, { group, transactionalId, topics, nodeId }: LoggedRequest): Promise<void> {

@@ -1,7 +1,7 @@
 // Polls the brokers until a condition holds, and reports the last observation on a timeout.
 import type { Clock } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
-import { atMost, sleep } from '@streambus/base/scheduling'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { Rig } from '../rig/rig.ts'
 
@@ -29,7 +29,7 @@ export async function poll<T>(
   const deadlineMs = clock.monotonicMs() + timeoutMs
   let seen = 'the broker has not responded'
   for (let limitMs = Math.max(timeoutMs, WAIT_TIMEOUT_MS); ; limitMs = deadlineMs - clock.monotonicMs()) {
-    const observation = await atMost(clock, Math.min(Math.max(0, limitMs + GRACE_MS), TIMER_MS_MAX), observe())
+    const observation = await waitAtMost(clock, Math.min(Math.max(0, limitMs + GRACE_MS), TIMER_MS_MAX), observe())
     if (observation !== undefined && 'value' in observation) return observation.value
     seen = observation?.seen ?? seen
     if (clock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)

@@ -5,7 +5,7 @@ import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
-import { planOf, restoreBrokers, restorePlanner, savedCut, verifyLogs } from '../parts.ts'
+import { planClusterRestore, restoreBrokers, restorePlanner, savedCut, verifyLogs } from '../parts.ts'
 import { type StoredCut, storedCuts } from '../remote/stored-cuts.ts'
 import type { Context } from './context.ts'
 import { STORE_URL } from './store-faults.ts'
@@ -104,7 +104,7 @@ export class Disaster {
       // A deposed controller's PUT has arrived after its successor's cut. The next collection deletes it.
       if (cuts.some(other => other.key > key && other.term > term && arrivalOf(other.key) < arrivalOf(key))) continue
       const saved = await this.#open(bucket, `cut-${sequence}-${term}`)
-      const plan = planOf(saved, { planner: restorePlanner, brokerIds: saved.brokerIds, restoreId: '' })
+      const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: saved.brokerIds, restoreId: '' })
       const remote = await saved.cut?.checkRemote({ plan, isDeep: true, onBytes() {} })
       const [damage] = [...(await verifyLogs(saved, () => {})), ...(remote ?? [])]
       holds(damage === undefined, 'BROKEN_CUT', () => `${saved.cut?.name}: ${damage}`)
@@ -116,7 +116,7 @@ export class Disaster {
   async #restore(saved: Saved): Promise<number> {
     const { cluster, count } = this.#context
     cluster.trace.add(`RESTORE from ${saved.cut?.name}`)
-    const plan = planOf(saved, { planner: restorePlanner, brokerIds: cluster.ids, restoreId: 'sim' })
+    const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds: cluster.ids, restoreId: 'sim' })
     for (const { log } of plan.remoteLogs) for (const _ of log.segments) count('restored remote segments')
     // The first broker has the only vote.
     const spare = cluster.ids.slice(1)

@@ -212,12 +212,12 @@ export class DiskFaults {
     }
     const { id, isServing, life, running } = cluster.machine(drawVictim(this.#scene))
     const replica = running?.partitions.find(ledger.topic.name, ledger.index)
-    if (!this.#isPossible || !isServing || life?.isPaused !== false || replica?.isAlone !== false) return
+    if (!this.#isPossible || !isServing || life?.isPaused !== false || replica?.isSoleReplica !== false) return
     const { logStartOffset, logEndOffset } = replica.log
     count('damage (reported)')
     cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: a read fails`)
     oracle.diskFailed(id, { isDamaged: () => false, destroys: of => directoryOf(of) === directoryOf(ledger) })
-    replica.damaged(new Error('a read has failed'), random.between(logStartOffset, logEndOffset) + 1)
+    replica.markCorrupt(new Error('a read has failed'), random.between(logStartOffset, logEndOffset) + 1)
   }
 
   /** As an operator's snapshot of the volume, taken after a graceful shutdown or from under the running broker. */

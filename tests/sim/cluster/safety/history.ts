@@ -46,7 +46,7 @@ export class PartitionHistory implements PartitionRef {
   /** The topic has had a retention limit or remote segments, so each replica deletes committed records by itself. */
   isExpiring = false
   /** The topic has had `flush.policy=os`. */
-  mayForget = false
+  mayLoseUnflushed = false
   /** The topic is being deleted, or a disk fault has hit the only complete replica. Nothing is checked any more. */
   isAbandoned = false
   /** The next election compares logs, although the only complete replica is on a bad disk. */
@@ -150,7 +150,7 @@ export class PartitionHistory implements PartitionRef {
       const name = `${nameOf(id)} can be elected for ${this.label}`
       const what = `${name}, and has fsynced ${durableEndOffset} of ${this.endOffset} committed offsets`
       holds(
-        this.mayForget || this.#commitEpoch < this.uncleanEpoch || durableEndOffset >= this.endOffset,
+        this.mayLoseUnflushed || this.#commitEpoch < this.uncleanEpoch || durableEndOffset >= this.endOffset,
         'NOT_DURABLE',
         () => what
       )
@@ -216,7 +216,8 @@ export class PartitionHistory implements PartitionRef {
   #checkFurthest({ id, endOffset }: ReplicaState): void {
     this.expectsFurthest = false
     const next = this.#committed[endOffset]
-    if (next === undefined || next.isDeletable || this.uncleanEpoch >= 0 || this.mayForget || this.isExpiring) return
+    if (next === undefined || next.isDeletable || this.uncleanEpoch >= 0 || this.mayLoseUnflushed || this.isExpiring)
+      return
     const { replicas, adding = [] } = this.image
     const longer = replicas.find(other => {
       const { isSuspect, records, durableEndOffset } = this.stateOf(other)

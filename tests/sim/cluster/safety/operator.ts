@@ -136,7 +136,7 @@ export class Operator {
   }
 
   setFlushPolicy(topic: TopicModel): void {
-    if (this.#context.plan.mayForget)
+    if (this.#context.plan.mayLoseUnflushed)
       this.#setConfig(topic, 'flush.policy', topic.configs['flush.policy'] === 'os' ? 'synced' : 'os')
   }
 
@@ -252,7 +252,7 @@ export class Operator {
     const configs: Configs = {
       'segment.bytes': segmentBytes,
       ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
-      ...(plan.mayForget && random.chance(0.5) && { 'flush.policy': 'os' }),
+      ...(plan.mayLoseUnflushed && random.chance(0.5) && { 'flush.policy': 'os' }),
       ...(isCompacted && {
         'cleanup.policy': random.pick(['compact', 'compact,delete']),
         'delete.retention.ms': random.pick(['100', '400']),

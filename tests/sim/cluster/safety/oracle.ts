@@ -124,7 +124,7 @@ export class Oracle {
         const { configs } = topic
         history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
         history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
-        history.mayForget ||= configs.has('flush.policy')
+        history.mayLoseUnflushed ||= configs.has('flush.policy')
         history.proposals.update(history.image, partition, image, history.label)
         if (history.image === partition) continue
         history.update(partition)
@@ -156,7 +156,7 @@ export class Oracle {
     if (this.#processes.get(id) !== running) this.#watchProcess(id, running)
     // The disk fault excuses a damaged log, but not the empty one with which the broker replaces it.
     const state = history.stateOf(id)
-    if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.isDamaged)
+    if (state.closedDamagedBy === running && replica.log.logEndOffset === 0 && !replica.needsRepair)
       state.isSuspect = false
     const watched = { id, running, history }
     this.#watched.set(replica, watched)
@@ -173,9 +173,9 @@ export class Oracle {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
     // A resync would hide a check that takes an intact log for a corrupt one.
-    if (replica.damage !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
-      throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.damage.message}`)
-    if (replica.isDamaged && !replica.isCorrupt && !this.#distrusted.has(replica)) {
+    if (replica.corruption !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
+      throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.corruption.message}`)
+    if (replica.needsRepair && !replica.isCorrupt && !this.#distrusted.has(replica)) {
       this.#distrusted.add(replica)
       if (!replica.isUnverified || replica.log.logStartOffset < replica.log.logEndOffset)
         throw new Violation('FALSE_DAMAGE', `broker ${id} distrusts ${history.label}, which is verified or has records`)
@@ -183,7 +183,7 @@ export class Oracle {
     const isClosed = replica.isClosed || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
     const isRecovering =
-      replica.isAlone &&
+      replica.isSoleReplica &&
       replica.log.durableEndOffset < replica.highWatermark &&
       machine?.isServing !== true &&
       state.leaderEpoch < 0

@@ -69,7 +69,7 @@ export interface Plan {
   /** The highest inter-broker protocol version of the brokers until they are upgraded; null: the latest. */
   readonly version: number | null
   /** Topics may get `flush.policy=os`, which promises nothing after a power loss, so the seed has none. */
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
   /** Replaces the size limit of a follower's fetch; null: the broker's own. */
   readonly fetchBytesMax: number | null
   /** `log.cleaner.replica.wait.max.ms` */
@@ -106,7 +106,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
-    mayForget: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
+    mayLoseUnflushed: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
     purgeWaitMsMax: random.pick([-1, 700])
   }

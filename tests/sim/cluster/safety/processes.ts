@@ -24,7 +24,7 @@ export class Processes {
 
   async stop(ids: readonly number[], how = this.#context.random.pick(STOP_KINDS)): Promise<void> {
     const { cluster, plan, count } = this.#context
-    const kind = how === 'power' && plan.mayForget ? 'kill' : how
+    const kind = how === 'power' && plan.mayLoseUnflushed ? 'kill' : how
     count(ids.length > 1 ? `stop of several (${kind})` : kind)
     await cluster.stop(kind, ...ids.filter(id => !this.#isSpared(id)))
   }

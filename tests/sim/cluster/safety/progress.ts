@@ -69,7 +69,7 @@ function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: reado
   if (!isQuick || present.length < minIsr) return false
   const complete = completeReplicas(partition).filter(id => present.includes(id) && isIntact(id))
   const isRunning = (id: number): boolean => isr.includes(id) && cluster.machine(id).isServing
-  const needed = Math.max(2, plan.mayForget ? completeReplicas(partition).length : 0)
+  const needed = Math.max(2, plan.mayLoseUnflushed ? completeReplicas(partition).length : 0)
   return (
     complete.some(isRunning) || complete.length >= needed || (complete.length > 0 && able.length === replicas.length)
   )

@@ -62,7 +62,7 @@ async function writeProblem({ cluster, model, oracle, plan }: Context, workload:
     const { image, endOffset, label } = history
     if (image.replicas.some(id => history.stateOf(id).highWatermark < endOffset))
       return `a follower of ${label} does not learn the high watermark`
-    const { isAlone, replicatedOffset } = history.stateOf(image.leader).replica ?? {}
+    const { isSoleReplica: isAlone, replicatedOffset } = history.stateOf(image.leader).replica ?? {}
     if (!isAlone && replicatedOffset !== endOffset) return `${label} keeps tombstones that every replica has`
   }
   const { fetches } = traffic

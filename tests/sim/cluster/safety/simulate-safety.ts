@@ -84,7 +84,14 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
 /** For the trace of a seed that fails. */
 function* replicaStates({ machines }: SimCluster): Generator<string> {
   for (const { id, running } of machines.values()) {
-    for (const { topic, index, log, lastStableOffset, highWatermark, isDamaged } of running?.partitions.all() ?? []) {
+    for (const {
+      topic,
+      index,
+      log,
+      lastStableOffset,
+      highWatermark,
+      needsRepair: isDamaged
+    } of running?.partitions.all() ?? []) {
       const offsets = `start=${log.logStartOffset} lso=${lastStableOffset} hw=${highWatermark}`
       const ends = `durable=${log.durableEndOffset} end=${log.logEndOffset}`
       yield `n${id} has ${topic.slice(0, 20)}-${index}: ${offsets} ${ends}${isDamaged ? ' damaged' : ''}`

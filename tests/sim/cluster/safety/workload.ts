@@ -1,6 +1,6 @@
 // The clients of a seed: a producer for each partition, a transactional producer, a group, and consumers that probe.
 import { fetchApi } from '@streambus/protocol'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import {
   builderOf,
@@ -101,7 +101,7 @@ export class Workload {
           const timeoutMs = onCommitted === undefined && random.chance(0.2) ? 100 : COMMIT_TIMEOUT_MS
           leadership.whenCommitted(appended, timeoutMs, { committed, failed() {} })
         } catch (error) {
-          if (!(error instanceof AppendRefused)) throw error
+          if (!(error instanceof AppendError)) throw error
         }
       }
     }

@@ -21,7 +21,7 @@ export interface KeyAndCertificate {
   readonly certificate: string
 }
 
-export interface CertificateWish {
+export interface CertificateOptions {
   readonly commonName: string
   /** The issuing CA. Null creates a self-signed root CA. */
   readonly authority: KeyAndCertificate | null
@@ -50,7 +50,7 @@ const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
 /** Creates a certificate with a new P-256 key, which all clients support, including Java 7 and later. */
-export function makeCertificate(options: CertificateWish): KeyAndCertificate {
+export function makeCertificate(options: CertificateOptions): KeyAndCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const spki = publicKey.export({ type: 'spki', format: 'der' })
   const { authority, commonName, fromMs, days } = options
@@ -82,7 +82,7 @@ export function makeCertificate(options: CertificateWish): KeyAndCertificate {
 }
 
 function extensions(
-  { authority, hosts = [], isIntermediate = false }: CertificateWish,
+  { authority, hosts = [], isIntermediate = false }: CertificateOptions,
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
   const isCa = authority === null || isIntermediate

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type KeyAndCertificate, makeCertificate } from './make-certificate.ts'
 
-export interface PeerWish {
+export interface PeerCertificateOptions {
   /** The cluster CA, as created by `streambus start --secure`. */
   readonly authority: KeyAndCertificate
   readonly brokerId: number
@@ -21,7 +21,7 @@ const RENEW_BEFORE_MS = 10 * DAY_MS
 const PEER = /^CN=peer (\d+)$/m
 
 /** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */
-export function peerCertificate(current: KeyAndCertificate | null, options: PeerWish): KeyAndCertificate {
+export function peerCertificate(current: KeyAndCertificate | null, options: PeerCertificateOptions): KeyAndCertificate {
   if (current !== null && isReusable(new X509Certificate(current.certificate), options)) return current
   const { authority, brokerId, hosts, nowMs: fromMs } = options
   return makeCertificate({ commonName: `peer ${brokerId}`, authority, hosts, fromMs, days: VALIDITY_DAYS })
@@ -41,7 +41,10 @@ export function peerIdOf(
   return certificate.verify(new X509Certificate(authority).publicKey) ? Number(id) : null
 }
 
-function isReusable(certificate: X509Certificate, { authority, brokerId, hosts, nowMs }: PeerWish): boolean {
+function isReusable(
+  certificate: X509Certificate,
+  { authority, brokerId, hosts, nowMs }: PeerCertificateOptions
+): boolean {
   const isOwn = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
   const isFarFromExpiry = Date.parse(certificate.validTo) - nowMs > RENEW_BEFORE_MS
   const coversHost = (host: string): boolean =>

@@ -2,14 +2,14 @@ import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import tls from 'node:tls'
-import { makeCertificate, type PeerWish, peerCertificate, peerIdOf } from '@streambus/base/certificates'
+import { makeCertificate, type PeerCertificateOptions, peerCertificate, peerIdOf } from '@streambus/base/certificates'
 import { expect, test } from 'vitest'
 
 const DAY_MS = 86_400_000
 const nowMs = Date.now()
 const authority = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs: nowMs, days: 3_650 })
 const others = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs: nowMs, days: 3_650 })
-const options: PeerWish = { authority, brokerId: 3, hosts: ['b3.example', '127.0.0.1', '::1'], nowMs }
+const options: PeerCertificateOptions = { authority, brokerId: 3, hosts: ['b3.example', '127.0.0.1', '::1'], nowMs }
 const own = peerCertificate(null, options)
 const idOf = ({ certificate }: typeof own, more: { authority?: string; nowMs?: number } = {}) =>
   peerIdOf(new X509Certificate(certificate), { authority: authority.certificate, nowMs, ...more })

@@ -64,7 +64,7 @@ export class GroupLag implements GroupListener {
     const { clock, backlogs } = options
     this.#options = options
     this.#commits = new CommitTracker(clock, backlogs)
-    this.#round = new SharedResult({ clock, youngMs: CACHE_MS, compute: () => this.#computeRound() })
+    this.#round = new SharedResult({ clock, ttlMs: CACHE_MS, compute: () => this.#computeRound() })
   }
 
   offsetStored(
@@ -87,7 +87,7 @@ export class GroupLag implements GroupListener {
 
   /** Call every few seconds: the samples give the trend. */
   sample(): void {
-    this.#round.dropOld()
+    this.#round.dropExpired()
     if (this.#isSampling) return
     this.#isSampling = true
     void this.#measure(this.#groupIds(), RECORDS_ONLY)

@@ -11,7 +11,7 @@ import { GroupLag } from './group-lag.ts'
 const SAMPLE_MS = 10_000
 
 export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOptions, 'nodeId' | 'image'> {
-  readonly others: Pick<Peers, 'ask'>
+  readonly others: Pick<Peers, 'call'>
   readonly groups: () => Pick<Groups, 'runtime'>
 }
 

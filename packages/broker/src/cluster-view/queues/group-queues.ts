@@ -42,7 +42,7 @@ export class GroupQueues {
   constructor(options: GroupQueuesOptions) {
     this.#options = options
     this.#brokers = new BrokerCalls({ ...options, timeoutMs: TIMEOUT_MS })
-    this.#round = new SharedResult({ clock: options.clock, youngMs: CACHE_MS, compute: () => this.#computeRound() })
+    this.#round = new SharedResult({ clock: options.clock, ttlMs: CACHE_MS, compute: () => this.#computeRound() })
   }
 
   /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */

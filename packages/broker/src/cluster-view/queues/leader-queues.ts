@@ -1,12 +1,12 @@
 // Measures the share partitions that this broker leads: their jobs, plus the records that they have not read yet.
 import type { Clock } from '@streambus/base'
-import { turnKeeper } from '@streambus/base/scheduling'
+import { timeSlicer } from '@streambus/base/scheduling'
 import type { ShareGroupSettings } from '../../config/share-group.ts'
 import type { Backlog, BacklogQuery, PartitionId } from '../../partition-access/backlog/backlog.ts'
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
 import { DataAccessError } from '../../partition-access/partition-access.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import type { QueueName, QueueStats } from '../../share/share-probe.ts'
+import type { SharePartitionName, SharePartitionStats } from '../../share/share-probe.ts'
 import type { JobTotals, QueueMeasure } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */
@@ -26,12 +26,12 @@ export interface LeaderQueuesOptions {
   readonly clock: Clock
   readonly backlogs: Pick<LocalBacklogs, 'measure' | 'headroomSeconds' | 'lastStableOffset'>
   readonly shares: Pick<SharePartitions, 'stats' | 'settingsOf'>
-  readonly totals: (name: QueueName) => JobTotals
+  readonly totals: (name: SharePartitionName) => JobTotals
 }
 
 interface Loaded {
   readonly query: QueueQuery
-  readonly stats: QueueStats
+  readonly stats: SharePartitionStats
   readonly settings: ShareGroupSettings
 }
 
@@ -53,7 +53,7 @@ export class LeaderQueues {
       backlogs.measure(unstable, { withAges: false, budgetMs: BUDGET_MS })
     ])
     const measures = new Map<QueueQuery, QueueMeasure>()
-    const pause = turnKeeper(clock, SLICE_MS)
+    const pause = timeSlicer(clock, SLICE_MS)
     for (const [at, each] of loaded.entries()) {
       const [tail, behindTransaction] = [tails[at], held[at]]
       if (tail && behindTransaction) measures.set(each.query, this.#combine(each, tail, behindTransaction.records))
@@ -67,7 +67,7 @@ export class LeaderQueues {
     const { clock } = this.#options
     const timeout = Promise.withResolvers<null>()
     const timer = clock.after(LOAD_MS, () => timeout.resolve(null))
-    const pause = turnKeeper(clock, SLICE_MS)
+    const pause = timeSlicer(clock, SLICE_MS)
     const loads: Promise<Loaded | null>[] = []
     for (const query of queries) {
       loads.push(Promise.race([this.#loadOne(query), timeout.promise]))

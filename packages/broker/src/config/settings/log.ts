@@ -1,5 +1,5 @@
 // Definitions of the settings for where and how records are stored.
-import { UNPACKED_BYTES_MAX } from '@streambus/protocol/records'
+import { DECOMPRESSED_BYTES_MAX } from '@streambus/protocol/records'
 import { boolean, double, int, LONG_MAX, list, listOf, long, oneOf, optional } from '../setting.ts'
 
 const MIB = 1024 * 1024
@@ -230,7 +230,7 @@ export const LOG_SETTINGS = {
   'message.max.unpacked.bytes': int({
     default: 128 * MIB,
     min: MIB,
-    max: UNPACKED_BYTES_MAX,
+    max: DECOMPRESSED_BYTES_MAX,
     dynamic,
     doc: 'Maximum decompressed size of a record batch. Protects against decompression bombs.'
   }),

@@ -1,6 +1,6 @@
 // Decides which new broker creates the cluster. Each one follows the seed lists of its seeds, votes for one broker by a
 // rule that depends only on those lists, and creates the cluster only if every broker it reaches votes for it.
-import type { Welcome } from '@streambus/raft/network'
+import type { HandshakeResponse } from '@streambus/raft/network'
 
 /** The handshake request to which a new broker responds with its Ballot. Members and older releases respond with ''. */
 export const BOOTSTRAP_REQUEST = 'bootstrap'
@@ -36,17 +36,20 @@ export function decodeBallot(greeting: string): Ballot | null {
 }
 
 /** The handshake response of each address, or why there was none. */
-export type Survey = ReadonlyMap<string, Welcome | Error>
+export type Survey = ReadonlyMap<string, HandshakeResponse | Error>
 
 /** Extends `direct`, the responses of this broker's seeds, by every address that can be reached through seed lists. */
-export async function surveyAll(direct: Survey, request: (address: string) => Promise<Welcome>): Promise<Survey> {
+export async function surveyAll(
+  direct: Survey,
+  request: (address: string) => Promise<HandshakeResponse>
+): Promise<Survey> {
   const survey = new Map(direct)
   for (;;) {
     const named = [...survey.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
     const missing = [...new Set(named)].filter(address => !survey.has(address))
     if (missing.length === 0) return survey
     const responses = await Promise.all(missing.map(address => request(address).catch((error: Error) => error)))
-    for (const [i, address] of missing.entries()) survey.set(address, responses[i] as Welcome | Error)
+    for (const [i, address] of missing.entries()) survey.set(address, responses[i] as HandshakeResponse | Error)
   }
 }
 
@@ -61,7 +64,7 @@ export interface Tally {
  * common one cannot both have its vote. A broker that does not respond may belong to a cluster, so all must respond.
  */
 export function tally(survey: Survey, own: { readonly id: string; readonly seeds: readonly string[] }): Tally {
-  const responses: (readonly [string, Welcome])[] = []
+  const responses: (readonly [string, HandshakeResponse])[] = []
   for (const [address, response] of survey) {
     if (response instanceof Error) {
       const why = (response.cause as Error | undefined)?.message ?? response.message
@@ -72,16 +75,16 @@ export function tally(survey: Survey, own: { readonly id: string; readonly seeds
   }
   const lists = [own.seeds, ...responses.map(([, response]) => ballotOf(response)?.seeds ?? [])]
   const [candidate] = lists.flatMap(seeds => seeds.slice(0, 1)).toSorted() as [string]
-  const vote = (survey.get(candidate) as Welcome).id
+  const vote = (survey.get(candidate) as HandshakeResponse).id
   if (vote !== own.id) return { vote, obstacle: `${candidate} has not created the cluster yet` }
   // An older release does not vote; it waits for the first entry of its list.
-  const isAgainst = (response: Welcome): boolean =>
+  const isAgainst = (response: HandshakeResponse): boolean =>
     response.id !== own.id && (ballotOf(response) ?? { vote }).vote !== vote
   const [dissenter] = responses.find(([, response]) => isAgainst(response)) ?? []
   if (dissenter === undefined) return { vote, obstacle: null }
   return { vote, obstacle: `${dissenter} has not agreed that this broker creates the cluster; see its log` }
 }
 
-function ballotOf(response: Welcome | Error): Ballot | null {
+function ballotOf(response: HandshakeResponse | Error): Ballot | null {
   return response instanceof Error || response.cluster !== '' ? null : decodeBallot(response.greeting)
 }

@@ -167,7 +167,7 @@ function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaPrope
 }
 
 /** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
-export function noteJournal(disk: Disk, directory: string, exists: boolean): boolean {
+export function setJournalFlag(disk: Disk, directory: string, exists: boolean): boolean {
   const path = `${directory}/${FILE}`
   const text = readWhole(disk, path).toString('utf8')
   const noted = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)

@@ -17,7 +17,7 @@ import {
 const LEGACY_DIRECTORY = `${METADATA_DIRECTORY}-0`
 const FROM_CLUSTER = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
 
-export interface MetadataHome {
+export interface MetadataLocation {
   readonly directory: string
   /** The path of the log directory that contains `directory`. */
   readonly logDirectory: string
@@ -36,7 +36,7 @@ export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
 }
 
 /** Whether the stored metadata shows if this broker is alone or one of several members. Writes nothing. */
-export function knowsItsQuorum(disk: Disk, paths: readonly string[]): boolean {
+export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
   try {
     return paths.some(
       path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
@@ -52,7 +52,7 @@ export function knowsItsQuorum(disk: Disk, paths: readonly string[]): boolean {
  * identity exist without metadata: starting would quarantine all partitions as unknown, or forget the topics of an
  * unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
  */
-export function metadataHome(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataHome {
+export function locateMetadata(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataLocation {
   const holders = directories.filter(directory => holdsMetadata(disk, directory))
   const [holder, second] = holders
   if (holder !== undefined && second !== undefined) {
@@ -79,7 +79,7 @@ const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint']
  * Throws for Apache Kafka's log directories, before anything is written. Because file names and formats overlap,
  * Kafka's metadata would look like a corrupt log and be truncated.
  */
-export function refuseKafkaData(disk: Disk, paths: readonly string[]): void {
+export function throwIfKafkaData(disk: Disk, paths: readonly string[]): void {
   const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${LEGACY_DIRECTORY}/quorum-state`)
   // Next to StreamBus metadata, Kafka's files are only leftovers.
   const names = [METADATA_DIRECTORY, LEGACY_DIRECTORY, META_PROPERTIES_COPY]
@@ -96,7 +96,7 @@ function isUsed(directory: LogDirectory): boolean {
   return directory.partitions().some(({ topic }) => topic !== METADATA_DIRECTORY)
 }
 
-function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[]): MetadataHome {
+function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[]): MetadataLocation {
   const former = `${directory.path}/${LEGACY_DIRECTORY}`
   const place = {
     directory: former,
@@ -131,7 +131,7 @@ function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirect
 }
 
 interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' | 'onFatal'> {
-  readonly home: MetadataHome
+  readonly home: MetadataLocation
   /** The broker has seed addresses and is not the one that creates the cluster. */
   readonly isJoining: boolean
   /** The log directory that holds the metadata had no identity before this start. */

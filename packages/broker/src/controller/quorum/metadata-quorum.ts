@@ -3,10 +3,10 @@
 import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import {
+  type BootstrapState,
   changeMembers,
   DiskStorage,
   Driver,
-  type Founding,
   type Member,
   type Membership,
   type MembershipChange,
@@ -23,8 +23,13 @@ import { chunksOf, type MetadataRecord, NewerMetadata, RecordCodec } from '../..
 import type { PeerId } from '../../rpc/peer-calls.ts'
 import { readLegacyMetadata, withRemedy } from './legacy-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
-import type { MetadataHome } from './metadata-location.ts'
-import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
+import type { MetadataLocation } from './metadata-location.ts'
+import {
+  type LeaderChangeListener,
+  type MetadataFollower,
+  type MetadataStream,
+  ProposalRefused
+} from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe, SentSnapshots } from './quorum-watch.ts'
 
 /** The log after the last snapshot is read at each start and kept in memory. */
@@ -54,7 +59,7 @@ export interface MetadataQuorumOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly prng: Prng
-  readonly home: MetadataHome
+  readonly home: MetadataLocation
   readonly nodeId: number
   readonly clusterId: string
   /** The id of the log directory that holds the metadata. With a new disk, a broker is a new member (KIP-853). */
@@ -148,7 +153,7 @@ export class MetadataQuorum implements MetadataStream {
    * A sole member resolves when `follower` has all committed records; a cluster member, as soon as it can receive
    * messages. Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
    */
-  async start({ follower, decider }: { follower: MetadataFollower; decider: MetadataDecider }): Promise<void> {
+  async start({ follower, decider }: { follower: MetadataFollower; decider: LeaderChangeListener }): Promise<void> {
     const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
     const opened = await this.#open()
     this.#throwIfLost(opened)
@@ -203,8 +208,8 @@ export class MetadataQuorum implements MetadataStream {
   /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
   async changeMembers(change: MembershipChange): Promise<void> {
     if (this.#running === null) throw proposalError('not-leader')
-    const refusal = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
-    if (refusal !== null) throw proposalError(refusal)
+    const rejection = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
+    if (rejection !== null) throw proposalError(rejection)
   }
 
   /**
@@ -221,7 +226,7 @@ export class MetadataQuorum implements MetadataStream {
   /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
   async transferLeadership(): Promise<void> {
     const { driver } = this.#running ?? {}
-    if (driver?.raft.role !== 'leader' || driver.raft.handOver() !== null) return
+    if (driver?.raft.role !== 'leader' || driver.raft.transferLeadership() !== null) return
     driver.work()
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
@@ -325,7 +330,7 @@ export class MetadataQuorum implements MetadataStream {
         saved: (bytes, durationMs) => quorumProbe?.snapshot('write', durationMs, bytes),
         failed: error => quorumProbe?.snapshotFailed(error)
       }
-      const founding = isJoining ? undefined : (): Founding => this.#initialState()
+      const founding = isJoining ? undefined : (): BootstrapState => this.#initialState()
       const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotProbe }
       return await DiskStorage.open(options)
     } catch (error) {
@@ -372,7 +377,7 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /** The cluster's initial state: empty, or migrated from a log of format 1. */
-  #initialState(): Founding {
+  #initialState(): BootstrapState {
     const { home } = this.#options
     home.throwIfJoining()
     const former = home.former === null ? null : readLegacyMetadata(home.former, this.#options)

@@ -18,7 +18,7 @@ export interface MetadataFollower {
 }
 
 /** The controller, which is active on one broker at a time. */
-export interface MetadataDecider {
+export interface LeaderChangeListener {
   /** The controller may now propose: the follower has all records committed in earlier terms. */
   onLeading(term: number): void
   /** Another broker may be the active controller by now. */

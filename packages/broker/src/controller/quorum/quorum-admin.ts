@@ -1,7 +1,7 @@
 // Implements DescribeQuorum, AddRaftVoter and RemoveRaftVoter.
 
 import type { Clock } from '@streambus/base'
-import { NO_ERROR, type Refusal, refuse } from '../command-queue.ts'
+import { type ApiError, apiError, NO_ERROR } from '../command-queue.ts'
 import { type MetadataQuorum, peerIdOf, type QuorumMember, type QuorumStatus } from './metadata-quorum.ts'
 
 /** A member's replication progress. Times are wall clock times; −1: unknown. */
@@ -26,7 +26,7 @@ export interface QuorumAdminOptions {
   readonly quorum: Pick<MetadataQuorum, 'status' | 'lastIndexOf' | 'changeMembers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   /** The monotonic time of the last contact with a member; null: none, or its process has exited. */
-  readonly heardMs: (member: QuorumMember) => number | null
+  readonly lastContactMs: (member: QuorumMember) => number | null
 }
 
 /** For RemoveRaftVoter, a member without contact for this long is down. */
@@ -44,7 +44,7 @@ export class QuorumAdmin {
 
   /** Records which members are caught up. Called on each tick of the active controller. */
   tick(): void {
-    const { quorum, clock, heardMs } = this.#options
+    const { quorum, clock, lastContactMs } = this.#options
     const { voters, learners, lastIndex } = quorum.status
     const atMs = clock.wallMs()
     for (const member of [...voters, ...learners]) {
@@ -53,7 +53,7 @@ export class QuorumAdmin {
       const matchIndex = quorum.lastIndexOf(member)
       const caughtUpMs =
         matchIndex >= lastIndex ? atMs : matchIndex >= this.#last.index ? this.#last.atMs : before.caughtUpMs
-      const contactMs = heardMs(member)
+      const contactMs = lastContactMs(member)
       const contactWallMs = contactMs === null ? before.heardMs : atMs - Math.round(clock.monotonicMs() - contactMs)
       this.#seen.set(key, { heardMs: contactWallMs, caughtUpMs: Math.max(before.caughtUpMs, caughtUpMs) })
     }
@@ -84,34 +84,34 @@ export class QuorumAdmin {
    * The controller promotes and demotes voters automatically. An operator may still remove a voter that is down, or one
    * that a learner can replace.
    */
-  async changeVoter({ kind, ...member }: VoterChange): Promise<Refusal> {
+  async changeVoter({ kind, ...member }: VoterChange): Promise<ApiError> {
     const { quorum } = this.#options
     const { voters, learners, leader } = quorum.status
     const isIn = (members: readonly QuorumMember[]): boolean =>
       members.some(each => peerIdOf(each) === peerIdOf(member))
     const who = `broker ${member.nodeId} (directory ${member.directoryId})`
     if (kind === 'add') {
-      if (isIn(voters)) return refuse('DUPLICATE_VOTER', `${who} is already a voter`)
+      if (isIn(voters)) return apiError('DUPLICATE_VOTER', `${who} is already a voter`)
       const remedy = isIn(learners) ? 'it is promoted when a voter is needed' : 'start it with cluster.join'
-      return refuse('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
+      return apiError('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
     }
-    if (!isIn(voters)) return refuse('VOTER_NOT_FOUND', `${who} is not a voter`)
+    if (!isIn(voters)) return apiError('VOTER_NOT_FOUND', `${who} is not a voter`)
     const id = peerIdOf(member)
     if (!this.#isAlive(member)) await quorum.changeMembers({ kind: 'remove', id })
     else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== peerIdOf(leader)) {
       await quorum.changeMembers({ kind: 'demote', id })
     } else {
       const remedy = `\`streambus cluster leave ${member.nodeId}\` decommissions it`
-      return refuse('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
+      return apiError('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
     }
     return NO_ERROR
   }
 
   #isAlive(member: QuorumMember): boolean {
-    const { quorum, clock, heardMs } = this.#options
+    const { quorum, clock, lastContactMs } = this.#options
     const { leader } = quorum.status
     if (leader !== null && peerIdOf(leader) === peerIdOf(member)) return true
-    const contactMs = heardMs(member)
+    const contactMs = lastContactMs(member)
     return contactMs !== null && clock.monotonicMs() - contactMs < MEMBER_TIMEOUT_MS
   }
 }

@@ -2,7 +2,7 @@
 
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
-import { type Caller, type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
+import { type Caller, type HandshakeResponse, type Socket, type Sockets, TcpTransport } from '@streambus/raft/network'
 import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
 import { describeCaller, expectedNodeId } from './discovery.ts'
@@ -68,7 +68,7 @@ export class QuorumNetwork {
     this.calls = new PeerCalls({
       clock,
       firstId: options.prng.u32(),
-      send: (to, bytes) => this.#transport.tell(to, bytes),
+      send: (to, bytes) => this.#transport.sendToApplication(to, bytes),
       handle: options.handle
     })
     this.#transport = this.#createTransport()
@@ -180,7 +180,7 @@ export class QuorumNetwork {
   follow(members: readonly Member[]): void {
     this.#members = members
     this.#isMember = members.some(({ id }) => id === this.#options.id)
-    this.#transport.follow(
+    this.#transport.setMembers(
       members.map(({ id, address }) => ({ id, address: this.#discoveredAddresses.get(id) ?? address }))
     )
   }
@@ -194,7 +194,7 @@ export class QuorumNetwork {
 
   /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
   connect(id: PeerId): Promise<Socket> {
-    return this.#transport.visit(id)
+    return this.#transport.connectToApplication(id)
   }
 
   /** The monotonic time of the last contact with a member. `gone`: its process has exited since. Null: none yet. */
@@ -218,8 +218,8 @@ export class QuorumNetwork {
   }
 
   /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
-  handshake(address: string): Promise<Welcome> {
-    return this.#transport.meet(address)
+  handshake(address: string): Promise<HandshakeResponse> {
+    return this.#transport.handshake(address)
   }
 
   close(): void {

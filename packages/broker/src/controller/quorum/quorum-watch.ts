@@ -1,14 +1,14 @@
 // Derives metrics from a Raft member's events: elections, controller changes, quorum loss and snapshot transfers.
 
 import type { Clock } from '@streambus/base'
-import type { NodeId, SnapshotPiece, Standing } from '@streambus/raft/embedded'
+import type { NodeId, RoleState, SnapshotPiece } from '@streambus/raft/embedded'
 
 /** Several election timeouts: an ordinary controller failover takes less. */
 const QUORUM_LOST_MS = 3_000
 
 export interface QuorumWatchProbe {
   /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
-  defeated(how: 'lost' | 'timeout'): void
+  electionLost(how: 'lost' | 'timeout'): void
   /** Not called for the first leader since startup. `leaderlessMs`: the time without a known leader. */
   leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
   /** This broker had a leader, and has known none for QUORUM_LOST_MS. */
@@ -20,7 +20,7 @@ export interface QuorumWatchProbe {
 export class QuorumWatch {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #probe: QuorumWatchProbe
-  #role: Standing['role'] = 'follower'
+  #role: RoleState['role'] = 'follower'
   #ledTerm = -1
   #leaderlessSinceMs: number | null = null
   #isLost = false
@@ -30,9 +30,9 @@ export class QuorumWatch {
     this.#probe = probe
   }
 
-  onStateChange({ role, term, leader }: Standing): void {
-    if (this.#role === 'candidate' && role === 'pre-candidate') this.#probe.defeated('timeout')
-    if (this.#role === 'candidate' && role === 'follower') this.#probe.defeated('lost')
+  onStateChange({ role, term, leader }: RoleState): void {
+    if (this.#role === 'candidate' && role === 'pre-candidate') this.#probe.electionLost('timeout')
+    if (this.#role === 'candidate' && role === 'follower') this.#probe.electionLost('lost')
     this.#role = role
     const nowMs = this.#clock.monotonicMs()
     if (leader === null) {

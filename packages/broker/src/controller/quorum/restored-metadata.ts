@@ -6,7 +6,7 @@ import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
-import { SEEDED } from '../../security/sasl/first-users.ts'
+import { SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
 import { placeReplicas } from '../placement.ts'
 import { originalReplicas } from '../reassignment.ts'
 import { markerOf, writeMetaProperties } from './meta-properties.ts'
@@ -78,7 +78,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const brokerEpoch = state.lastBrokerEpoch + 1
   const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
   const placed = new Map<string, readonly number[]>()
-  const keptResources = ['', SEEDED, ...brokerIds.map(String)]
+  const keptResources = ['', SEEDED_USERS_RESOURCE, ...brokerIds.map(String)]
   const droppedSettings = new Set<string>()
   let reducedCount = 0
   const all = state.records()

@@ -12,7 +12,7 @@ export function markAsSecondCluster(disk: Disk, logDirectory: string, problem: s
   replaceWhole(disk, `${logDirectory}/${MARKER}`, Buffer.from(problem))
 }
 
-export function refuseSecondCluster(disk: Disk, logDirectories: readonly string[]): void {
+export function throwIfSecondCluster(disk: Disk, logDirectories: readonly string[]): void {
   const marker = logDirectories.map(path => `${path}/${MARKER}`).find(file => disk.exists(file))
   if (marker === undefined) return
   throw new Error(`${readWhole(disk, marker).toString()}. If that no longer applies, delete ${marker}`)

@@ -52,7 +52,7 @@ export class GroupCoordinator {
   join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
     const { promise, resolve, reject } = Promise.withResolvers<JoinResponse>()
     this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
+      .execute(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
       .catch((error: unknown) => resolve(joinFailure(errorNameOf(error), request.memberId)))
       .catch(reject)
     return promise
@@ -61,19 +61,19 @@ export class GroupCoordinator {
   sync(groupId: string, request: SyncRequest): Promise<SyncResponse> {
     const { promise, resolve, reject } = Promise.withResolvers<SyncResponse>()
     this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
+      .execute(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
       // If the assignment could not be committed, the promise already has an error response.
       .catch(reject)
     return promise
   }
 
   heartbeat(groupId: string, member: MemberIdentity, generation: number): Promise<void> {
-    return this.#runtime.decide(groupId, shard => shard.heartbeat(groupId, member, generation))
+    return this.#runtime.execute(groupId, shard => shard.heartbeat(groupId, member, generation))
   }
 
   /** Resolves with one error code per member, in request order. */
   leave(groupId: string, leaving: readonly MemberIdentity[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leaving, nowMs))
+    return this.#runtime.execute(groupId, (shard, nowMs) => shard.leave(groupId, leaving, nowMs))
   }
 
   /** Handles a consumer protocol heartbeat: the member joins, stays or leaves. */
@@ -84,14 +84,14 @@ export class GroupCoordinator {
       compile(subscribedRegex)
     }
     return this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
+      .execute(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
       .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_REQUEST'))
   }
 
   /** Resolves with one error code per partition, in request order. */
   commitOffsets(groupId: string, caller: OffsetCaller, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
-      .decide(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
+      .execute(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
       .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_COMMIT_OFFSET_SIZE'))
   }
 
@@ -109,7 +109,7 @@ export class GroupCoordinator {
     caller: OffsetCaller,
     wanted: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const offsets = shard.offsetsOf(groupId, caller)
       if (wanted === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
@@ -125,17 +125,17 @@ export class GroupCoordinator {
 
   /** Resolves with one error code per partition, in request order. */
   deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.decide(groupId, shard => shard.deleteOffsets(groupId, partitions))
+    return this.#runtime.execute(groupId, shard => shard.deleteOffsets(groupId, partitions))
   }
 
   async deleteGroup(groupId: string): Promise<void> {
-    const isDeleted = await this.#runtime.decide(groupId, shard => shard.deleteGroup(groupId))
+    const isDeleted = await this.#runtime.execute(groupId, shard => shard.deleteGroup(groupId))
     if (!isDeleted) return this.deleteGroup(groupId)
   }
 
   /** Resolves with null if no classic group has this id. */
   describe(groupId: string): Promise<GroupDescription | null> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
       return { records: [], response: group?.type === 'classic' ? describeClassic(group) : null }
     })
@@ -143,7 +143,7 @@ export class GroupCoordinator {
 
   /** Resolves with null if no consumer protocol group has this id. */
   describeConsumer(groupId: string): Promise<ConsumerDescription | null> {
-    return this.#runtime.decide(groupId, shard => {
+    return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
       return {
         records: [],

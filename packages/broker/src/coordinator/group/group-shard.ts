@@ -23,7 +23,7 @@ import { Expiry } from './expiry.ts'
 import type { GroupResult, OffsetCaller } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
-import { type Commit, OffsetMetadataManager, type TopicPartition } from './offsets/offset-metadata-manager.ts'
+import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from './offsets/offset-metadata-manager.ts'
 import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
@@ -43,7 +43,7 @@ export interface GroupShardOptions {
 }
 
 export interface CommitRequest {
-  readonly commits: readonly Commit[]
+  readonly commits: readonly PartitionCommit[]
   /** −1 selects the broker's offset retention. */
   readonly retentionMs: number
   /** The offsets take effect when this transaction is committed. */

@@ -7,10 +7,10 @@ import type { ConfigValues } from '../../config/schema.ts'
 import { shareGroupSettings } from '../../config/share-group.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { HostProbe } from '../runtime/shard-host.ts'
+import type { ShardProbe } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { describeGroup, type GroupDescription } from './describe.ts'
@@ -23,7 +23,7 @@ import type { ShareGroupSnapshot } from './share/share-shard.ts'
 
 export interface GroupsOptions {
   readonly controller: Commands
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   readonly clock: Clock
   readonly prng: Prng
   /** Returns the current broker settings. */
@@ -32,7 +32,7 @@ export interface GroupsOptions {
   readonly listener: GroupListener
   readonly patterns: LazyPatterns
   readonly probe: GroupProbe
-  readonly hostProbe: HostProbe
+  readonly hostProbe: ShardProbe
   readonly pendingLeadership?: PendingLeadership
 }
 
@@ -112,7 +112,7 @@ export class Groups {
   #forgetDeleted(changed: ReadonlySet<string>): void {
     const deleted = new Set<string>()
     for (const name of changed) if (this.#topics.topicByName(name) === undefined) deleted.add(name)
-    if (deleted.size > 0) this.runtime.tellAll(shard => shard.topicsDeleted(deleted))
+    if (deleted.size > 0) this.runtime.scheduleAll(shard => shard.topicsDeleted(deleted))
   }
 }
 

@@ -13,7 +13,7 @@ export function offsetResetHandlers(
 ): RpcHandlers<'committedOffsets' | 'resetOffsets'> {
   return {
     committedOffsets: groupId =>
-      runtime.decide(groupId, shard => {
+      runtime.execute(groupId, shard => {
         const offsets = [...shard.offsetsOf(groupId, ADMINISTRATOR)].flatMap(([topic, partitions]) =>
           Array.from(partitions, ([partition, { offset }]) => ({ topic, partition, offset }))
         )
@@ -25,7 +25,7 @@ export function offsetResetHandlers(
       }),
     // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
     resetOffsets: (groupId, resets) =>
-      runtime.decide(groupId, (shard, nowMs) => {
+      runtime.execute(groupId, (shard, nowMs) => {
         const committed = shard.offsetsOf(groupId, ADMINISTRATOR)
         const found = resets.map(({ topic, partition }) => committed.get(topic)?.get(partition)?.offset ?? null)
         const commits = resets

@@ -46,21 +46,21 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   /** Loads the shards of the partitions that this broker now leads, and unloads the others. */
-  adopt(): void {
+  onLeadershipChange(): void {
     const count = this.#options.partitionCount()
     for (let index = 0; index < count; index++) this.#hostOf(index)
     for (const index of this.#hosts.keys()) if (index >= count) this.#resign(index)
   }
 
   /** Runs an operation on the key's shard. Rejects with CoordinatorError, or with the error that `run` throws. */
-  decide<T>(key: string, run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
+  execute<T>(key: string, run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     const host = this.#hostOfKey(key)
-    if (host !== undefined) return host.decide(run)
+    if (host !== undefined) return host.execute(run)
     // FindCoordinator may have named this broker before it has learned of the new topic, or opened the partition.
     const pending = this.#isClosed
       ? null
       : this.#options.pendingLeadership?.(this.#options.topic, this.partitionOf(key))
-    const retry = (): Promise<T> => this.#hostOfKey(key)?.decide(run) ?? Promise.reject(this.#noHost())
+    const retry = (): Promise<T> => this.#hostOfKey(key)?.execute(run) ?? Promise.reject(this.#noHost())
     return pending?.then(retry, retry) ?? Promise.reject(this.#noHost())
   }
 
@@ -72,7 +72,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     const hosts = [...this.#hosts.values()]
     const active = hosts.filter(({ shard }) => shard !== null)
     return {
-      responses: await Promise.all(active.map(host => host.decide(run))),
+      responses: await Promise.all(active.map(host => host.execute(run))),
       isLoading: hosts.some(host => host.isLoading)
     }
   }
@@ -96,7 +96,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   /** Runs an operation on every shard without waiting for it; see ShardHost.schedule. */
-  tellAll(run: (shard: S, nowMs: number) => CoordinatorResult<R, void>): void {
+  scheduleAll(run: (shard: S, nowMs: number) => CoordinatorResult<R, void>): void {
     for (const host of this.#hosts.values()) host.schedule(run)
   }
 

@@ -50,8 +50,8 @@ function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
     // A flipped bit can decode as a valid offset or transaction state.
     if (readCrc(batch, 0) !== computeCrc(batch, 0, sizeBytes)) {
       const error = new Error('the batch fails its CRC check')
-      if (options.replica.isAlone) return onSkipped(readBaseOffset(batch, 0), error)
-      options.replica.damaged(error, options.replica.log.logEndOffset)
+      if (options.replica.isSoleReplica) return onSkipped(readBaseOffset(batch, 0), error)
+      options.replica.markCorrupt(error, options.replica.log.logEndOffset)
       throw error
     }
     const producerId = isTransactional(batch, 0) ? readProducerId(batch, 0) : -1

@@ -2,7 +2,7 @@
 import { ageMs, type Clock, DiskError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { DeferredResponses } from './deferred-responses.ts'
@@ -23,7 +23,7 @@ import { Timers } from './timers.ts'
 const TIMER_RETRY_MS = 500
 
 /** Receives a shard's events, for logs and metrics. */
-export interface HostProbe {
+export interface ShardProbe {
   loaded(partition: number, tookMs: number, records: number): void
   /** A record was skipped because it is corrupt (`error` is set) or has an unknown type. */
   skipped(partition: number, offset: number, error: Error | null): void
@@ -42,7 +42,7 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
   readonly createShard: (timers: ShardTimers<R>, epoch: number) => S
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: () => number
-  readonly probe: HostProbe
+  readonly probe: ShardProbe
 }
 
 /** A timer that fires earlier when a test skips time. */
@@ -140,7 +140,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   }
 
   /** Runs an operation and commits its records. Rejects with CoordinatorError, or with the error that `run` throws. */
-  async decide<T>(run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
+  async execute<T>(run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     this.#checkActive()
     try {
       const result = run(this.#shard, this.#options.clock.wallMs())
@@ -171,14 +171,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       return
     }
     if (this.#state !== 'active') return
-    this.decide(run).catch((error: unknown) => {
+    this.execute(run).catch((error: unknown) => {
       if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
     })
   }
 
   /**
    * Appends a transaction marker, and resolves when it is committed. Rejects with CoordinatorError, or with
-   * `AppendRefused` for a stale marker.
+   * `AppendError` for a stale marker.
    */
   endTransaction(marker: EndMarker): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -204,7 +204,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const nextDue = (): [string, SkippableTimer<R>] | undefined =>
       [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
     for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].decide)
-    await this.decide(nothing)
+    await this.execute(nothing)
   }
 
   /** Unloads the shard and fails its pending requests. */
@@ -283,7 +283,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#builder.reset()
     for (const record of records) this.#builder.append({ ...format.encode(record), headers: [], timestamp })
     const batch = this.#builder.build(transaction === undefined ? {} : { ...transaction, isTransactional: true })
-    const appended = this.leadership.appendOwn(batch, transaction?.admission)
+    const appended = this.leadership.appendInternal(batch, transaction?.admission)
     this.#endOffset = appended.lastOffset + 1
     this.leadership.commitLater(appended)
     return timestamp
@@ -319,7 +319,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const isSkippable = this.#skippableTimers.has(key)
     this.#cancelTimer(key)
     try {
-      await this.decide((_shard, nowMs) => decide(nowMs))
+      await this.execute((_shard, nowMs) => decide(nowMs))
     } catch (error) {
       if (error instanceof CoordinatorError && this.#state === 'active') {
         if (isSkippable) this.#setSkippable(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
@@ -343,13 +343,13 @@ const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 
 /** Maps an append failure to the error that the client receives. */
 function appendErrorOf(error: unknown): CoordinatorError {
   if (error instanceof CoordinatorError) return error
-  if (error instanceof AppendRefused && PRODUCER_ERRORS.has(error.errorName)) {
+  if (error instanceof AppendError && PRODUCER_ERRORS.has(error.errorName)) {
     return new CoordinatorError(error.errorName, error.message)
   }
-  if (error instanceof AppendRefused && error.errorName !== 'KAFKA_STORAGE_ERROR') {
+  if (error instanceof AppendError && error.errorName !== 'KAFKA_STORAGE_ERROR') {
     return new CoordinatorError('RECORD_LIST_TOO_LARGE', error.message)
   }
-  if (error instanceof AppendRefused) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
+  if (error instanceof AppendError) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
   if (error instanceof DiskError) return new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
   throw error
 }

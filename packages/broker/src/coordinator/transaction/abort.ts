@@ -1,7 +1,7 @@
 // Aborts the transaction that an administrator has seen, and never a later one of the same producer.
 import { type Clock, DiskError } from '@streambus/base'
-import { AppendRefused } from '@streambus/storage-log'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { AppendError } from '@streambus/storage-log'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Transactions } from './transactions.ts'
@@ -9,7 +9,7 @@ import type { Transactions } from './transactions.ts'
 /** Both handlers resolve with false if the transaction is no longer open, and reject with CoordinatorError. */
 export function abortHandlers(
   transactions: Pick<Transactions, 'coordinator' | 'markers' | 'hanging'>,
-  partitions: Pick<PartitionSet, 'leader'>,
+  partitions: Pick<ReplicaManager, 'leader'>,
   clock: Pick<Clock, 'wallMs'>
 ): RpcHandlers<'abortTransaction' | 'abortHanging'> {
   const { coordinator, markers } = transactions
@@ -38,7 +38,7 @@ export function abortHandlers(
       try {
         await markers.end({ topic, index: partition }, { ...marker, endsEpoch: false, isCommit: false })
       } catch (error) {
-        if (error instanceof AppendRefused) throw new CoordinatorError(error.errorName, error.message)
+        if (error instanceof AppendError) throw new CoordinatorError(error.errorName, error.message)
         throw error instanceof DiskError ? new CoordinatorError('KAFKA_STORAGE_ERROR', error.message) : error
       }
       return true

@@ -1,10 +1,10 @@
 // Writes the commit or abort markers of a transaction to its partitions.
 import { type Clock, DiskError, type Timer } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../replica/commit-queue.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
@@ -15,7 +15,7 @@ const COMMIT_TIMEOUT_MS = 30_000
 
 export interface MarkerWriterOptions {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
+  readonly partitions: Pick<ReplicaManager, 'leader'>
   /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
@@ -114,7 +114,7 @@ export class MarkerWriter {
     const leader = others.leaderOf(target.topic, target.index)
     if (leader === null) return this.attempt(target, marker)
     try {
-      return (await others.ask(leader, 'writeMarker', [target, marker])) as MarkerResult
+      return (await others.call(leader, 'writeMarker', [target, marker])) as MarkerResult
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return 'failed'
@@ -134,7 +134,7 @@ export class MarkerWriter {
       return 'done'
     } catch (error) {
       if (error instanceof CoordinatorError || error instanceof DiskError) return 'failed'
-      if (!(error instanceof AppendRefused)) throw error
+      if (!(error instanceof AppendError)) throw error
       if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(target, marker)
       return error.errorName === 'KAFKA_STORAGE_ERROR' ? 'failed' : 'done'
     }
@@ -147,7 +147,7 @@ export class MarkerWriter {
 
   /**
    * Ends the producer's transaction in one partition, once. Resolves when that is committed, or when there is no such
-   * partition. Rejects with AppendRefused, CoordinatorError, DiskError.
+   * partition. Rejects with AppendError, CoordinatorError, DiskError.
    */
   async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)

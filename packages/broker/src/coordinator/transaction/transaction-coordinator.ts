@@ -7,7 +7,7 @@ import type { InternalTopic } from '../runtime/internal-topic.ts'
 import type { CoordinatorResult } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
-import type { Partitions, ProducerName, Transaction, TransactionChange } from './transaction.ts'
+import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 import type { AddRequest, InitRequest, RetryReason, TransactionShard } from './transaction-shard.ts'
 
@@ -40,7 +40,7 @@ export class TransactionCoordinator {
   }
 
   /** Handles InitProducerId, which fences the previous producer of the transactional id. */
-  async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerName> {
+  async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerIdAndEpoch> {
     return this.#withProducerId(newProducerId =>
       this.#execute(transactionalId, (shard, nowMs) =>
         shard.init(transactionalId, { ...request, newProducerId }, nowMs)
@@ -51,7 +51,7 @@ export class TransactionCoordinator {
   /** `version` is the client's transaction protocol version. */
   async addPartitions(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     { partitions, version }: Omit<AddRequest, 'nowMs'>
   ): Promise<void> {
     await this.#execute(transactionalId, (shard, nowMs) =>
@@ -62,7 +62,7 @@ export class TransactionCoordinator {
   /** Adds the group's partition of __consumer_offsets to the transaction. */
   async addOffsets(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     { groupId, version }: { readonly groupId: string; readonly version: number }
   ): Promise<void> {
     await this.#options.groups.topic.ensure()
@@ -70,16 +70,16 @@ export class TransactionCoordinator {
   }
 
   /** Rejects unless the partitions belong to the producer's ongoing transaction. */
-  async verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Promise<void> {
-    await this.#runtime.decide(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
+  async verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): Promise<void> {
+    await this.#runtime.execute(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
   }
 
-  async verifyOffsets(transactionalId: string, producer: ProducerName, groupId: string): Promise<void> {
+  async verifyOffsets(transactionalId: string, producer: ProducerIdAndEpoch, groupId: string): Promise<void> {
     await this.verify(transactionalId, producer, this.#offsetsOf(groupId))
   }
 
   /** Handles EndTxn. Resolves when PrepareCommit or PrepareAbort is committed; the markers follow. */
-  async end(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<void> {
+  async end(transactionalId: string, producer: ProducerIdAndEpoch, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
     await this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
@@ -89,7 +89,11 @@ export class TransactionCoordinator {
   }
 
   /** Handles EndTxn with an epoch bump (KIP-890). Resolves with the producer's next id and epoch. */
-  async endWithEpoch(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<ProducerName> {
+  async endWithEpoch(
+    transactionalId: string,
+    producer: ProducerIdAndEpoch,
+    isCommit: boolean
+  ): Promise<ProducerIdAndEpoch> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
     const next = await this.#withProducerId(newProducerId =>
@@ -175,7 +179,7 @@ export class TransactionCoordinator {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + COMPLETION_WAIT_MS_MAX
     for (;;) {
-      const response: T = await this.#runtime.decide(transactionalId, run)
+      const response: T = await this.#runtime.execute(transactionalId, run)
       if (response !== ('ending' satisfies RetryReason)) return response as Exclude<T, 'ending'>
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {

@@ -1,5 +1,5 @@
 // Sends a partition leader's transaction requests to the coordinator, which may be on another broker.
-import { AppendRefused } from '@streambus/storage-log'
+import { AppendError } from '@streambus/storage-log'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../../rpc/other-brokers.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
@@ -7,7 +7,7 @@ import type { TransactionCoordinator } from './transaction-coordinator.ts'
 const METHOD_NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
 
 /** Each method takes the transactional id first, and rejects with CoordinatorError. */
-export type TransactionStarts = Pick<TransactionCoordinator, (typeof METHOD_NAMES)[number]>
+export type TransactionRouter = Pick<TransactionCoordinator, (typeof METHOD_NAMES)[number]>
 
 type Method = (transactionalId: string, ...args: unknown[]) => Promise<void>
 
@@ -16,17 +16,17 @@ export function transactionRouter(
   coordinator: TransactionCoordinator,
   others: OtherBrokers,
   coordinatorOf: (transactionalId: string) => number | null
-): TransactionStarts {
+): TransactionRouter {
   const methods = METHOD_NAMES.map(name => {
     const local = coordinator[name].bind(coordinator) as Method
     const routed: Method = async (transactionalId, ...args) => {
       const brokerId = coordinatorOf(transactionalId)
       if (brokerId === null) return local(transactionalId, ...args)
-      await others.ask(brokerId, name, [transactionalId, ...args])
+      await others.call(brokerId, name, [transactionalId, ...args])
     }
     return [name, routed] as const
   })
-  return Object.fromEntries(methods) as unknown as TransactionStarts
+  return Object.fromEntries(methods) as unknown as TransactionRouter
 }
 
 /** The RPC handlers for remote partition leaders. Errors cross the connection by name only. */
@@ -40,6 +40,6 @@ export function transactionServices(coordinator: TransactionCoordinator): Servic
 }
 
 function rethrowAsCoordinatorError(error: unknown): never {
-  if (!(error instanceof AppendRefused)) throw error
+  if (!(error instanceof AppendError)) throw error
   throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
 }

@@ -11,7 +11,7 @@ import {
   NO_PARTITIONS,
   nextProducerOf,
   type Partitions,
-  type ProducerName,
+  type ProducerIdAndEpoch,
   type Transaction,
   type TransactionChange,
   union
@@ -42,7 +42,7 @@ export interface TransactionShardOptions {
 export interface InitRequest {
   readonly timeoutMs: number
   /** The producer's current id and epoch, if it requests an epoch bump (KIP-360). */
-  readonly current: ProducerName | null
+  readonly current: ProducerIdAndEpoch | null
   /** Used if the transactional id is new or its epoch is exhausted; null if not allocated yet. */
   readonly newProducerId: number | null
 }
@@ -120,7 +120,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
-  init(transactionalId: string, request: InitRequest, nowMs: number): ShardResult<ProducerName | RetryReason> {
+  init(transactionalId: string, request: InitRequest, nowMs: number): ShardResult<ProducerIdAndEpoch | RetryReason> {
     const { timeoutMs, current, newProducerId } = request
     const timeoutMaxMs = this.#options.settings().timeoutMaxMs
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
@@ -160,7 +160,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Adds partitions to the transaction, and starts it if none is ongoing. */
-  add(transactionalId: string, producer: ProducerName, request: AddRequest): ShardResult<'added' | RetryReason> {
+  add(transactionalId: string, producer: ProducerIdAndEpoch, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
     const present = this.#existing(transactionalId, producer)
@@ -176,7 +176,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Checks that the partitions are in the ongoing transaction. A write to any other would create a hanging one. */
-  verify(transactionalId: string, producer: ProducerName, partitions: Partitions): ShardResult<void> {
+  verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): ShardResult<void> {
     const present = this.#existing(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
@@ -189,7 +189,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   /** Handles EndTxn. The outcome is final once the response is sent. */
   end(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     isCommit: boolean,
     nowMs: number
   ): ShardResult<'ended' | RetryReason> {
@@ -211,9 +211,9 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
    */
   endWithEpoch(
     transactionalId: string,
-    producer: ProducerName,
+    producer: ProducerIdAndEpoch,
     request: EndRequest
-  ): ShardResult<ProducerName | RetryReason> {
+  ): ShardResult<ProducerIdAndEpoch | RetryReason> {
     const { isCommit, newProducerId, nowMs } = request
     const known = this.#transactions.get(transactionalId)
     if (known !== undefined && isEndTxnRetry(known, producer)) {
@@ -346,14 +346,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
-  #isPreviousCompleting({ producerId, producerEpoch }: ProducerName, transactionalId: string): boolean {
+  #isPreviousCompleting({ producerId, producerEpoch }: ProducerIdAndEpoch, transactionalId: string): boolean {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return false
     const successor = nextProducerOf(present)
     return successor.producerId === producerId && successor.producerEpoch === producerEpoch
   }
 
-  #existing(transactionalId: string, producer: ProducerName): Transaction {
+  #existing(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined)
       throw coordinatorError(
@@ -374,7 +374,11 @@ const EMPTY_TRANSACTION = {
 } as const
 
 /** Throws `error` for a wrong producer id, and PRODUCER_FENCED for a wrong epoch. */
-function checkProducer(present: Transaction, { producerId, producerEpoch }: ProducerName, error: ErrorName): void {
+function checkProducer(
+  present: Transaction,
+  { producerId, producerEpoch }: ProducerIdAndEpoch,
+  error: ErrorName
+): void {
   const { transactionalId } = present
   if (producerId !== present.producerId) {
     throw coordinatorError(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)

@@ -23,7 +23,7 @@ const EXHAUSTED_EPOCH = 32_766
 /** Only markers use this epoch. */
 export const LAST_EPOCH = 32_767
 
-export interface ProducerName {
+export interface ProducerIdAndEpoch {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -32,7 +32,7 @@ export interface ProducerName {
 export type Partitions = ReadonlyMap<string, ReadonlySet<number>>
 
 /** The immutable state of a transactional id, from its latest record. */
-export interface Transaction extends ProducerName {
+export interface Transaction extends ProducerIdAndEpoch {
   readonly transactionalId: string
   /** The producer id before the last epoch exhaustion; −1 if there was none. */
   readonly previousProducerId: number
@@ -86,12 +86,12 @@ export function fromRecord({ transactionalId, value }: TransactionRecord): Trans
 }
 
 /** The producer id and epoch to use after the transaction completes. */
-export function nextProducerOf({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerName {
+export function nextProducerOf({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerIdAndEpoch {
   return nextProducerId < 0 ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 }
 }
 
 /** Whether this producer has already ended the transaction, so that its EndTxn is a retry (KIP-890). */
-export function isEndTxnRetry(transaction: Transaction, { producerId, producerEpoch }: ProducerName): boolean {
+export function isEndTxnRetry(transaction: Transaction, { producerId, producerEpoch }: ProducerIdAndEpoch): boolean {
   const { state, version, previousProducerId, nextProducerId } = transaction
   if (version < 2 || state === 'Ongoing' || state === 'Empty') return false
   const isRotated = transaction.producerEpoch === 0 && producerId === previousProducerId

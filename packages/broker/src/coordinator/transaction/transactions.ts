@@ -6,14 +6,14 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { Leadership } from '../../replica/leadership.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../rpc/other-brokers.ts'
 import type { RpcName } from '../../rpc/table.ts'
 import type { Groups } from '../group/groups.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { HostProbe } from '../runtime/shard-host.ts'
+import type { ShardProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
 import {
   HangingSearch,
@@ -27,18 +27,18 @@ import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
 import type { TransactionCounts, TransactionProbe, TransactionState } from './transaction-probe.ts'
-import { type TransactionStarts, transactionRouter, transactionServices } from './transaction-router.ts'
+import { type TransactionRouter, transactionRouter, transactionServices } from './transaction-router.ts'
 import { TransactionShard } from './transaction-shard.ts'
 
 export interface TransactionsOptions {
   readonly controller: Commands
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
   readonly clock: Clock
   /** Returns the current broker settings. */
   readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
-  readonly hostProbe: HostProbe
+  readonly hostProbe: ShardProbe
   readonly pendingLeadership?: PendingLeadership
   readonly others?: OtherBrokers
 }
@@ -46,14 +46,14 @@ export interface TransactionsOptions {
 export class Transactions {
   readonly coordinator: TransactionCoordinator
   /** Routes the requests of local partition leaders to the transaction's coordinator, on any broker. */
-  readonly starts: TransactionStarts
+  readonly starts: TransactionRouter
   readonly producerIds: ProducerIds
   readonly topic: InternalTopic
   readonly runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly markers: MarkerWriter
   readonly hold: CommitHold
   readonly #clock: Clock
-  readonly #partitions: PartitionSet
+  readonly #partitions: ReplicaManager
   readonly #search: HangingSearch
 
   constructor(options: TransactionsOptions) {
@@ -128,7 +128,7 @@ export class Transactions {
         const requests = [...new Set(leaders)].map(async leader =>
           leader === null
             ? this.#openPartitionsOf(producerIds)
-            : ((await others.ask(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
+            : ((await others.call(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
         )
         return Promise.all(requests)
       }
@@ -201,7 +201,7 @@ export class Transactions {
 
   /** Call before a commit hold begins: a shard that loads later may have a commit with only some of its markers. */
   loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
-    this.runtime.adopt()
+    this.runtime.onLeadershipChange()
     return this.runtime.activePartitions().flatMap(partitionIndex => {
       const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, partitionIndex)
       return typeof leader === 'string' ? [] : [{ partitionIndex, leaderEpoch: leader.epoch }]
@@ -231,7 +231,7 @@ export class Transactions {
 
   async #isComplete(transaction: Transaction): Promise<boolean> {
     try {
-      await this.runtime.decide(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
+      await this.runtime.execute(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
       return true
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error

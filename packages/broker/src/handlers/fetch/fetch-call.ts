@@ -104,7 +104,7 @@ export class FetchCall implements ParkedFetch {
     const { replica } = reader
     if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return URGENT
     const { fetchOffset } = request
-    if (fetchOffset >= replica.endFor(this.#isolation)) return 0
+    if (fetchOffset >= replica.readableEndOffset(this.#isolation)) return 0
     const range = remoteRange(replica, fetchOffset)
     if (range !== null) replica.tier.prepare(range)
     // A read covers one segment, and an older segment does not grow.
@@ -116,7 +116,7 @@ export class FetchCall implements ParkedFetch {
   /** An unreadable log counts as full, so that the read reports the error. */
   #bytesFrom(replica: Replica, offset: number): number {
     try {
-      return replica.log.bytesBetween(offset, replica.endFor(this.#isolation))
+      return replica.log.bytesBetween(offset, replica.readableEndOffset(this.#isolation))
     } catch (error) {
       readErrorOf(error, replica, this.#services)
       return URGENT
@@ -175,7 +175,7 @@ function lookUpReaders(
       if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
         partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
     } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {
-      reader = partitions.copy(name, index, currentLeaderEpoch)
+      reader = partitions.followerReader(name, index, currentLeaderEpoch)
     }
     partition.readFrom(reader)
   }

@@ -74,7 +74,8 @@ export class PartitionReads {
     if (divergingEpoch !== null) return { ...response, divergingEpoch }
     if (preferredReadReplica >= 0) return { ...response, preferredReadReplica }
     if (isOutOfRange(replica, request)) return emptyResponse(request, Errors.OFFSET_OUT_OF_RANGE.code, replica)
-    if (request.fetchOffset < replica.endFor(this.#limits.isolation)) this.#addRecords(response, reader, request)
+    if (request.fetchOffset < replica.readableEndOffset(this.#limits.isolation))
+      this.#addRecords(response, reader, request)
     return response
   }
 

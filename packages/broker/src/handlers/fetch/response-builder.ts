@@ -1,9 +1,9 @@
 // Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
-import { resultSoon } from '@streambus/base/scheduling'
+import { slicedResultOrSync } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { Leadership } from '../../replica/leadership.ts'
 import type { Replica } from '../../replica/replica.ts'
-import { confirmLeaders, delayLeaderHint, isNotLeaderError, type Unconfirmed } from '../current-leaders.ts'
+import { confirmLeaders, delayLeaderHint, isNotLeaderError, type UnconfirmedResponse } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 import { TURN_MS } from '../time-slicing.ts'
@@ -41,7 +41,7 @@ export class ResponseBuilder {
   readonly #reads: PartitionReads
   readonly #topics = new Map<FetchTopic, TopicResponse>()
   /** Responses that report missing records: a newer leader may have them. */
-  readonly #unconfirmed: Unconfirmed[] = []
+  readonly #unconfirmed: UnconfirmedResponse[] = []
   #hasMovedLeaders = false
 
   constructor(services: FetchServices, fetch: ConsumerFetch) {
@@ -57,7 +57,7 @@ export class ResponseBuilder {
 
   build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { clock } = this.#services
-    const response = resultSoon(clock, this.#steps(), TURN_MS)
+    const response = slicedResultOrSync(clock, this.#steps(), TURN_MS)
     // A time-sliced read may find missing records in a later slice.
     if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmLeadership(response)
     return delayLeaderHint(response, clock)

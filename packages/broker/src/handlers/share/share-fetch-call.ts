@@ -3,8 +3,8 @@ import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { ShareError } from '../../share/acknowledge.ts'
-import type { Grant } from '../../share/dispatcher.ts'
-import type { JobWaiter, SharePartition } from '../../share/share-partition.ts'
+import type { Acquisition } from '../../share/dispatcher.ts'
+import type { ShareFetchWaiter, SharePartition } from '../../share/share-partition.ts'
 import type { WaitResult } from '../handler.ts'
 import { type ShareRequest, type ShareServices, topicError } from './share-request.ts'
 import type { SessionPartition } from './share-session.ts'
@@ -14,10 +14,10 @@ const WAIT_MS_MAX = 300_000
 export interface Fetched {
   readonly id: SharePartitionId
   /** The acquired records, whose locks are committed, or an error. */
-  readonly result: Grant | ShareError
+  readonly result: Acquisition | ShareError
 }
 
-export class ShareFetchCall implements JobWaiter {
+export class ShareFetchCall implements ShareFetchWaiter {
   readonly #services: ShareServices
   readonly #call: ShareRequest<ShareFetchRequest>
   /** The partitions that may still contribute records. */
@@ -109,12 +109,12 @@ export class ShareFetchCall implements JobWaiter {
     const { id } = partition
     if (this.#recordsLeft <= 0 || (this.#hasRecords && this.#bytesLeft <= 0)) return
     const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
-    const result = queue.acquire({ holder: session.holder, ...limits })
+    const result = queue.acquire({ memberHash: session.holder, ...limits })
     if (result === null) return
     this.#drop(queue)
     if ('errorName' in result) return this.#fail(partition, result)
     this.#hasRecords = true
-    this.#recordsLeft = result.isAlone ? 0 : this.#recordsLeft - result.count
+    this.#recordsLeft = result.isLastAttempt ? 0 : this.#recordsLeft - result.count
     this.#bytesLeft -= result.records.length
     session.moveToEnd(partition)
     this.#fetched.push(queue.commit().then(error => ({ id, result: error ?? result })))

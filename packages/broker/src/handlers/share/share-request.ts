@@ -1,8 +1,8 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
-import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
+import { type AcknowledgementBatch, type ShareError, validateAcknowledgements } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import { delayLeaderHint, type LeaderIdAndEpoch, type NodeEndpoint } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
@@ -13,7 +13,7 @@ import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
 export interface ShareServices extends Services<'clock' | 'parked' | 'addCurrentLeaders'> {
   readonly shares: SharePartitions
   readonly shareSessions: ShareSessions
-  readonly partitions: Pick<PartitionSet, 'nameOf'>
+  readonly partitions: Pick<ReplicaManager, 'nameOf'>
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
 }
@@ -67,7 +67,7 @@ async function acknowledgePartition(
   id: SharePartitionId,
   batches: readonly AcknowledgementBatch[]
 ): Promise<ShareError | null> {
-  const error = topicError(services, id.topicId, context) ?? malformed(batches, request.isRenewAck)
+  const error = topicError(services, id.topicId, context) ?? validateAcknowledgements(batches, request.isRenewAck)
   if (error !== null) return error
   const queue = services.shares.open(id)
   if (typeof queue === 'string') return { errorName: queue, message: null }

@@ -1,6 +1,6 @@
 // The partitions that one member of a share group fetches from this broker (KIP-932).
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { NotLed } from '../../replica/commit-queue.ts'
+import type { NotLeaderError } from '../../replica/commit-queue.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { Session } from '../../security/session.ts'
 import { fingerprint } from '../../share/in-flight-record.ts'
@@ -54,17 +54,17 @@ export class ShareSession {
     for (const { topicId, partitions } of forgottenTopicsData) {
       for (const partition of partitions) {
         const key = partitionKey({ topicId, partition })
-        this.#partitions.get(key)?.queue?.workers.delete(this)
+        this.#partitions.get(key)?.queue?.sessions.delete(this)
         this.#partitions.delete(key)
       }
     }
   }
 
-  open(partition: SessionPartition): SharePartition | NotLed {
+  open(partition: SessionPartition): SharePartition | NotLeaderError {
     if (partition.queue?.closedBy === null) return partition.queue
     const queue = this.#shares.open(partition.id)
     partition.queue = typeof queue === 'string' ? null : queue
-    partition.queue?.addWorker(this)
+    partition.queue?.addSession(this)
     return queue
   }
 
@@ -77,7 +77,7 @@ export class ShareSession {
   close(): void {
     this.isClosed = true
     this.interrupt?.()
-    for (const { queue } of this.#partitions.values()) queue?.workers.delete(this)
+    for (const { queue } of this.#partitions.values()) queue?.sessions.delete(this)
   }
 
   releaseLocks(isDisconnect: boolean): void {

@@ -2,7 +2,7 @@
 import { inProcessRegistry, inProcessSender } from '@streambus/admin'
 import { type AdminChange, ChangeRejected } from '@streambus/admin/changes'
 import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/admin/previews'
-import { type ConsoleAnswer, handleAdminRequest } from '@streambus/console'
+import { type ConsoleResponse, handleAdminRequest } from '@streambus/console'
 import { EncodeError } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { Peers } from '../../cluster/peers.ts'
@@ -47,7 +47,7 @@ export interface ConsoleAdminOptions {
 export async function handleConsoleAdmin(
   options: ConsoleAdminOptions,
   request: MountedRequest
-): Promise<ConsoleAnswer> {
+): Promise<ConsoleResponse> {
   const running = options.running()
   if (running === null) return handleAdminRequest(request, null)
   const { principal, client: host, access } = request

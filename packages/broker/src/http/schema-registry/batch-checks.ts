@@ -1,12 +1,12 @@
 // Rejects batches whose records lack a schema id of their subject, or do not match that schema.
 import { assert, type Clock } from '@streambus/base'
-import { turnKeeper } from '@streambus/base/scheduling'
+import { timeSlicer } from '@streambus/base/scheduling'
 import { Errors } from '@streambus/protocol'
 import {
   type BatchRecord,
-  BatchRefused,
   computeCrc,
   DecompressedTooLarge,
+  InvalidRecordError,
   type RecordError,
   readCrc,
   readRecords
@@ -69,9 +69,9 @@ export class BatchChecks {
   async checkLater(topic: string, rules: SchemaRules, batch: Buffer): Promise<void> {
     const errors: RecordError[] = []
     const check = await this.#options.check().catch((error: Error) => {
-      throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its schemas cannot be read: ${error.message}`)
+      throw new InvalidRecordError(Errors.KAFKA_STORAGE_ERROR, `its schemas cannot be read: ${error.message}`)
     })
-    const pause = turnKeeper(this.#options.clock, SLICE_MS)
+    const pause = timeSlicer(this.#options.clock, SLICE_MS)
     for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
       const next = pause()
       if (next !== null) await next
@@ -90,7 +90,7 @@ export class BatchChecks {
     const { worker } = this.#options
     assert(worker !== null, 'only a broker with a worker thread gets tasks')
     const [problem = null] = await worker.run(task).catch((error: Error) => {
-      throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its records could not be validated: ${error.message}`)
+      throw new InvalidRecordError(Errors.KAFKA_STORAGE_ERROR, `its records could not be validated: ${error.message}`)
     })
     return problem
   }
@@ -101,7 +101,7 @@ export class BatchChecks {
     if (first === undefined) return
     const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
     const message = `${count} of its records do not match the schema that the topic requires; record ${first.index}: ${first.message}`
-    throw new BatchRefused(Errors.INVALID_RECORD, message, errors)
+    throw new InvalidRecordError(Errors.INVALID_RECORD, message, errors)
   }
 }
 
@@ -139,7 +139,7 @@ function recordsOf(batch: Buffer): readonly BatchRecord[] {
     return readRecords(batch, { decompressedBytesMax: DECOMPRESSED_BYTES_MAX })
   } catch (error) {
     // Producers split the batch and retry.
-    if (error instanceof DecompressedTooLarge) throw new BatchRefused(Errors.MESSAGE_TOO_LARGE, error.message)
+    if (error instanceof DecompressedTooLarge) throw new InvalidRecordError(Errors.MESSAGE_TOO_LARGE, error.message)
     return []
   }
 }

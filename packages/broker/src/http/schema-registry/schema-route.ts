@@ -61,14 +61,14 @@ const NOT_FOUND = 404
  * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
  */
 export async function handleAsLeader(
-  topic: Pick<SchemaTopic, 'awaitEnd' | 'isEndKnown' | 'isComplete'>,
+  topic: Pick<SchemaTopic, 'awaitEnd' | 'isHighWatermarkCurrent' | 'isComplete'>,
   api: Pick<SchemaApi, 'handle'>,
   request: RegistryRequest
 ): Promise<RegistryResponse> {
   await topic.awaitEnd()
-  const { isEndKnown } = topic
+  const { isHighWatermarkCurrent } = topic
   const response = await api.handle(request)
   if (response.status !== NOT_FOUND || response.route === 'unmatched') return response
-  if (isEndKnown && (await topic.isComplete())) return response
+  if (isHighWatermarkCurrent && (await topic.isComplete())) return response
   return registryError(503, 'this broker cannot confirm that it has all records of _schemas: try again')
 }

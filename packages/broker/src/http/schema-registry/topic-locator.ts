@@ -7,7 +7,7 @@ import type { ConfigValues } from '../../config/schema.ts'
 import { topicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { PartitionReader } from '../../partition-access/partition-access.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { checkCompacted, checkPartitionCount, SchemaTopic } from './topic-log.ts'
 import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
@@ -21,7 +21,7 @@ export interface TopicLocatorOptions {
   /** Null while the broker starts or stops. */
   readonly running: () => {
     readonly controller: Commands
-    readonly partitions: Pick<PartitionSet, 'leader'>
+    readonly partitions: Pick<ReplicaManager, 'leader'>
     readonly peers: Peers
     readonly data: { readonly reader: PartitionReader }
   } | null
@@ -58,7 +58,7 @@ export class TopicLocator {
 
   async sendRpc(...rpc: Parameters<SchemasRpc>): Promise<unknown> {
     try {
-      return await this.#options.running()?.peers.ask(...rpc)
+      return await this.#options.running()?.peers.call(...rpc)
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

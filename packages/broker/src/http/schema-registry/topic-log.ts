@@ -10,8 +10,8 @@ import {
   type StoredRecord,
   WriterFenced
 } from '@streambus/schema-registry/log'
-import { AppendRefused, isUnreadable } from '@streambus/storage-log'
-import type { CommitWaiter, NotLed } from '../../replica/commit-queue.ts'
+import { AppendError, isUnreadable } from '@streambus/storage-log'
+import type { CommitWaiter, NotLeaderError } from '../../replica/commit-queue.ts'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { Replica } from '../../replica/replica.ts'
 
@@ -20,7 +20,7 @@ const READ_BYTES = 256 * 1024
 export interface SchemaTopicOptions {
   readonly clock: Clock
   /** This broker's leadership of the partition, or why it has none. */
-  readonly leader: () => Leadership | NotLed
+  readonly leader: () => Leadership | NotLeaderError
   /** 0 when there is no topic. */
   readonly partitionCount: () => number
   /** Creates the topic if necessary. Resolves with null, or with why that failed. */
@@ -56,14 +56,14 @@ export class SchemaTopic implements SchemaLog {
   }
 
   /** False until a new leader has committed the records that the previous leader may have acknowledged. */
-  get isEndKnown(): boolean {
+  get isHighWatermarkCurrent(): boolean {
     const leader = this.#options.leader()
-    return typeof leader === 'string' || leader.isEndKnown
+    return typeof leader === 'string' || leader.isHighWatermarkCurrent
   }
 
-  /** Waits for `isEndKnown`, at most for the commit timeout. What is committed can be served either way. */
+  /** Waits for `isHighWatermarkCurrent`, at most for the commit timeout. What is committed can be served either way. */
   async awaitEnd(): Promise<void> {
-    if (this.isEndKnown) return
+    if (this.isHighWatermarkCurrent) return
     try {
       await this.settle()
     } catch (error) {
@@ -74,7 +74,7 @@ export class SchemaTopic implements SchemaLog {
   /** False when another broker may have acknowledged records that this one does not have. */
   async isComplete(): Promise<boolean> {
     const leader = this.#options.leader()
-    if (typeof leader !== 'string') return leader.isEndKnown && (await leader.confirmLeadership()) === null
+    if (typeof leader !== 'string') return leader.isHighWatermarkCurrent && (await leader.confirmLeadership()) === null
     // The first registration may have created the topic on other brokers a moment ago.
     return ((await this.#options.catchUp?.()) ?? true) && this.#options.leader() === 'UNKNOWN_TOPIC_OR_PARTITION'
   }
@@ -167,12 +167,12 @@ export class SchemaTopic implements SchemaLog {
       throw new SchemaLogError(message, true)
     }
     try {
-      const appended = leader.appendOwn(batch)
+      const appended = leader.appendInternal(batch)
       return committed('the write is not acknowledged and may still take effect', waiter =>
         leader.whenCommitted(appended, this.#options.commitTimeoutMs(), waiter)
       )
     } catch (error) {
-      if (error instanceof AppendRefused || error instanceof DiskError) throw new SchemaLogError(error.message)
+      if (error instanceof AppendError || error instanceof DiskError) throw new SchemaLogError(error.message)
       throw error
     }
   }

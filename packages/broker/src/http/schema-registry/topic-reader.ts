@@ -62,7 +62,9 @@ export class SchemasTopicReader implements SchemaLog {
 
   /** `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
-    return this.isLocal ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
+    return this.isLocal
+      ? this.#options.own.isHighWatermarkCurrent
+      : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
   }
 
   /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */

@@ -5,10 +5,10 @@ import type { Quotas } from '../../security/quota/quotas.ts'
 import type { Session } from '../../security/session.ts'
 import type { Exchange, SentListener } from './exchange.ts'
 import type { RequestClock } from './request-clock.ts'
-import type { RequestProbe, RequestTrack } from './request-probe.ts'
+import type { RequestProbe, TrackedRequest } from './request-probe.ts'
 
 export interface ContextOptions
-  extends Pick<RequestTrack, 'apiKey' | 'apiVersion' | 'correlationId' | 'clientId' | 'session'> {
+  extends Pick<TrackedRequest, 'apiKey' | 'apiVersion' | 'correlationId' | 'clientId' | 'session'> {
   readonly access: Access
   readonly quotas: Quotas | null
   readonly requestBytes: number
@@ -18,8 +18,8 @@ export interface ContextOptions
   readonly clock: RequestClock
 }
 
-/** The state of one request. Handlers see it as a `RequestContext`, and probes as a `RequestTrack`. */
-export class PipelineContext implements RequestContext, RequestTrack, SentListener {
+/** The state of one request. Handlers see it as a `RequestContext`, and probes as a `TrackedRequest`. */
+export class PipelineContext implements RequestContext, TrackedRequest, SentListener {
   readonly apiKey: number
   readonly apiVersion: number
   readonly correlationId: number
@@ -69,7 +69,7 @@ export class PipelineContext implements RequestContext, RequestTrack, SentListen
 
   mayChange(partitionCount: number, isStrict: boolean): boolean {
     if (this.#quotas === null) return true
-    const options = { isStrict, nowMs: this.#clock.arrive() }
+    const options = { isStrict, nowMs: this.#clock.refresh() }
     const waitMs = this.#quotas.chargeMutation(this, partitionCount, options)
     this.throttledMs = Math.max(this.throttledMs, waitMs)
     return waitMs === 0 || !isStrict

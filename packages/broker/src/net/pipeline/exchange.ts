@@ -14,7 +14,7 @@ export type NetworkErrorReason =
   | 'tls'
 
 /** The reasons for closing a connection that do not count as network errors. */
-export type OrderlyEnd = 'policy' | 'client' | 'idle' | 'shutdown'
+export type NormalCloseReason = 'policy' | 'client' | 'idle' | 'shutdown'
 
 /** Called once when a response has been written, unless the connection closed first. */
 export interface SentListener {
@@ -49,4 +49,4 @@ export interface Exchange {
 }
 
 /** Passes a request to the pipeline. `frame` excludes the length field, and is valid only during the call. */
-export type Execute = (frame: Buffer, session: Session, exchange: Exchange) => void
+export type ExecuteRequest = (frame: Buffer, session: Session, exchange: Exchange) => void

@@ -11,7 +11,13 @@ import {
   type RequestHeader,
   WireReader
 } from '@streambus/protocol'
-import { type Answer, type AnyHandler, Encoded, type Handler, Unanswered } from '../../handlers/handler.ts'
+import {
+  type AnyHandler,
+  EncodedResponse,
+  type Handler,
+  type HandlerResponse,
+  NoResponse
+} from '../../handlers/handler.ts'
 import type { HandlerRegistry } from '../../handlers/registry.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
@@ -20,7 +26,7 @@ import type { Session } from '../../security/session.ts'
 import { PipelineContext } from './context.ts'
 import type { Exchange, RequestIdentity } from './exchange.ts'
 import type { RequestClock } from './request-clock.ts'
-import type { RequestProbe, RequestTrack } from './request-probe.ts'
+import type { RequestProbe, TrackedRequest } from './request-probe.ts'
 import { throttleMsOf, withThrottle } from './throttle.ts'
 
 /** A handler whose message types do not matter here: each gets what its own codec decoded. */
@@ -37,7 +43,7 @@ export interface PipelineOptions {
   /**
    * Reports a handler's unexpected exception, after its connection is closed. An AssertionError is rethrown instead.
    */
-  readonly onBug: (apiName: string, error: unknown, track: RequestTrack) => void
+  readonly onBug: (apiName: string, error: unknown, track: TrackedRequest) => void
 }
 
 /**
@@ -72,7 +78,7 @@ export class Pipeline {
       const rejection = authentication === null ? null : authentication.rejectionOf(header.apiKey)
       if (rejection !== null) return exchange.close('policy', rejection, identityOf(header, handler?.api.name ?? ''))
       if (handler === undefined) {
-        this.#options.probe.refused('unknown-api')
+        this.#options.probe.rejected('unknown-api')
         const reason = `API key ${header.apiKey} is not supported`
         return exchange.close('unsupported', reason, identityOf(header, `key ${header.apiKey}`))
       }
@@ -83,11 +89,15 @@ export class Pipeline {
       request = codec.decode(reader, header.apiVersion)
       // librdkafka sends trailing bytes with its Metadata requests. Kafka ignores them too.
       if (reader.remaining > 0) {
-        this.#options.probe.surplus({ api: handler.api.name, byteCount: reader.remaining, software: session.software })
+        this.#options.probe.trailingBytes({
+          api: handler.api.name,
+          byteCount: reader.remaining,
+          software: session.software
+        })
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#options.probe.refused('malformed')
+      this.#options.probe.rejected('malformed')
       const identity = header === null ? undefined : identityOf(header, handler?.api.name ?? `key ${header.apiKey}`)
       return exchange.close('malformed', error.message, identity)
     }
@@ -114,12 +124,12 @@ export class Pipeline {
 
   /** Reads the request clock for a frame that did not come from a socket. */
   arrive(): number {
-    return this.#options.clock.arrive()
+    return this.#options.clock.refresh()
   }
 
   #run(handler: ErasedHandler, request: unknown, context: PipelineContext): void {
     this.#options.probe.started(context, request as object)
-    let result: Answer<object> | Promise<Answer<object>>
+    let result: HandlerResponse<object> | Promise<HandlerResponse<object>>
     try {
       result = handler.handle(request, context)
     } catch (error) {
@@ -135,7 +145,7 @@ export class Pipeline {
   }
 
   /** Exactly one of `finished` and `failed` is reported for each request that was started. */
-  #finish(handler: ErasedHandler, context: PipelineContext, result: Answer<object>): void {
+  #finish(handler: ErasedHandler, context: PipelineContext, result: HandlerResponse<object>): void {
     let parts: readonly MessagePart[]
     try {
       parts = encode(handler, context, result)
@@ -147,7 +157,7 @@ export class Pipeline {
     if (context.handledMs < 0) context.handledMs = context.readyMs
     for (const part of parts) context.responseBytes += part.length
     const { quotas = null } = this.#options
-    const throttleMs = quotas === null ? 0 : throttleMsOf(quotas, context, this.#options.clock.arrive())
+    const throttleMs = quotas === null ? 0 : throttleMsOf(quotas, context, this.#options.clock.refresh())
     if (throttleMs > 0) {
       parts = withThrottle(handler.api, context.apiVersion, {
         throttleMs,
@@ -157,8 +167,8 @@ export class Pipeline {
       })
       exchange.throttle(throttleMs)
     }
-    const hasNoResponse = result instanceof Unanswered
-    this.#options.probe.finished(context, hasNoResponse || result instanceof Encoded ? result.body : result)
+    const hasNoResponse = result instanceof NoResponse
+    this.#options.probe.finished(context, hasNoResponse || result instanceof EncodedResponse ? result.body : result)
     if (hasNoResponse && result.closesConnection) {
       const { name } = handler.api
       exchange.close('policy', `${name} failed, and the client expects no response (acks=0)`, identityOf(context, name))
@@ -179,7 +189,7 @@ export class Pipeline {
   }
 
   #rejectVersion(header: RequestHeader, { api }: AnyHandler, exchange: Exchange): void {
-    this.#options.probe.refused('unsupported-version')
+    this.#options.probe.rejected('unsupported-version')
     if (isApiVersionsAboveMax(header)) return exchange.respond(encodeApiVersionsFallback(header.correlationId))
     const range = `${api.versions.min}…${api.versions.max}`
     const reason = `${api.name} version ${header.apiVersion} is outside ${range}`
@@ -201,10 +211,14 @@ function identityOf(
   return { api, correlationId, clientId: truncateClientId(clientId ?? '') }
 }
 
-function encode({ api }: ErasedHandler, context: PipelineContext, result: Answer<object>): readonly MessagePart[] {
-  if (result instanceof Unanswered) return []
+function encode(
+  { api }: ErasedHandler,
+  context: PipelineContext,
+  result: HandlerResponse<object>
+): readonly MessagePart[] {
+  if (result instanceof NoResponse) return []
   const { apiVersion: version, correlationId } = context
-  if (result instanceof Encoded) return encodeResponseAround(result.chunks, { api, version, correlationId })
+  if (result instanceof EncodedResponse) return encodeResponseAround(result.chunks, { api, version, correlationId })
   return encodeResponseParts({ api, version, correlationId, body: result })
 }
 

@@ -20,17 +20,17 @@ export class RequestClock {
   }
 
   /** Reads the clock unconditionally, for example when data has arrived. */
-  arrive(): number {
+  refresh(): number {
     return (this.#latestMs = this.#clock.monotonicMs())
   }
 
   /** The time from `earlierMs` to the end of the latest request. */
   since(earlierMs: number): number {
-    return (this.#isTimed ? this.#latestMs : this.arrive()) - earlierMs
+    return (this.#isTimed ? this.#latestMs : this.refresh()) - earlierMs
   }
 
   /** Reads the clock if latencies are measured, and otherwise returns the cached time. */
   read(): number {
-    return this.#isTimed ? this.arrive() : this.#latestMs
+    return this.#isTimed ? this.refresh() : this.#latestMs
   }
 }

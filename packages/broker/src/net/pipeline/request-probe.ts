@@ -3,7 +3,7 @@ import type { WaitResult } from '../../handlers/handler.ts'
 import type { ClientSoftware, Session } from '../../security/session.ts'
 
 /** The sizes and monotonic timestamps of one request, filled in as it advances. Do not keep it after `sent`. */
-export interface RequestTrack {
+export interface TrackedRequest {
   /** Always the key of a supported API. */
   readonly apiKey: number
   readonly apiVersion: number
@@ -35,7 +35,7 @@ export interface RequestTrack {
 export type ParseErrorReason = 'malformed' | 'unknown-api' | 'unsupported-version'
 
 /** Ignored bytes between the end of a request and the end of its frame. */
-export interface Surplus {
+export interface TrailingBytes {
   readonly api: string
   readonly byteCount: number
   /** Null if the client has not reported its software. */
@@ -45,22 +45,22 @@ export interface Surplus {
 /** What the pipeline reports, once per request. */
 export interface RequestProbe {
   /** Called before `started` if the request has trailing bytes. */
-  surplus(surplus: Surplus): void
+  trailingBytes(surplus: TrailingBytes): void
   /** The request is not handled. Its connection is closed, unless it is an ApiVersions request of a newer version. */
-  refused(reason: ParseErrorReason): void
+  rejected(reason: ParseErrorReason): void
   /** `request` is the decoded body, whose buffers are valid only during the call. */
-  started(track: RequestTrack, request: object): void
+  started(track: TrackedRequest, request: object): void
   /** The handler has returned `response`. With acks=0 it is not sent, and `responseBytes` is 0. */
-  finished(request: RequestTrack, response: object): void
+  finished(request: TrackedRequest, response: object): void
   /** The handler threw; the connection is closed. */
-  failed(track: RequestTrack): void
+  failed(track: TrackedRequest): void
   /** Follows `finished` once the response is written. The write began at `flushedMs`, and completed at `sentMs`. */
-  sent(request: RequestTrack, flushedMs: number, sentMs: number): void
+  sent(request: TrackedRequest, flushedMs: number, sentMs: number): void
 }
 
 export const SILENT_REQUEST_PROBE: RequestProbe = {
-  surplus() {},
-  refused() {},
+  trailingBytes() {},
+  rejected() {},
   started() {},
   finished() {},
   failed() {},

@@ -7,7 +7,7 @@ import {
   shareFetchApi,
   type VersionRange
 } from '@streambus/protocol'
-import { type Answer, Encoded, Unanswered } from '../../handlers/handler.ts'
+import { EncodedResponse, type HandlerResponse, NoResponse } from '../../handlers/handler.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
 import type { PipelineContext } from './context.ts'
 
@@ -25,7 +25,7 @@ export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: nu
 
 export interface ThrottledResponse {
   readonly throttleMs: number
-  readonly result: Answer<object>
+  readonly result: HandlerResponse<object>
   /** The encoded response, without a throttle time. */
   readonly parts: readonly MessagePart[]
   readonly encode: (result: object) => readonly MessagePart[]
@@ -40,8 +40,8 @@ export function withThrottle(
   { throttleMs, result, parts, encode }: ThrottledResponse
 ): readonly MessagePart[] {
   const fields = response.fields.filter(({ versions }) => includes(versions, version))
-  if (result instanceof Unanswered || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
-  if (!(result instanceof Encoded)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
+  if (result instanceof NoResponse || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
+  if (!(result instanceof EncodedResponse)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
   const [first] = result.chunks
   // The body is already encoded, and all such responses begin with the throttle time.
   if (fields[0]?.name === THROTTLE_FIELD && first !== undefined) first.writeInt32BE(throttleMs, 0)

@@ -4,11 +4,11 @@ import { errorByCode } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { ConnectionEnd } from '../../net/connection.ts'
 import type { ConnectionLog } from '../../net/listener.ts'
-import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../../net/pipeline/request-probe.ts'
-import { isAboutClient } from '../../net/tls-problems.ts'
-import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
+import { type RequestProbe, SILENT_REQUEST_PROBE, type TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import { isClientAuthFailure } from '../../net/tls-problems.ts'
+import type { AccessProbe, AuthorizationResult } from '../../security/acl/session-access.ts'
 import type { AuditFields } from '../../security/audit/chain.ts'
-import { type RepetitionLimits, Repetitions } from '../../security/audit/repetitions.ts'
+import { EventAggregator, type RepetitionLimits } from '../../security/audit/repetitions.ts'
 import { ANONYMOUS, type Session } from '../../security/session.ts'
 import { clientText } from '../logs/log.ts'
 import {
@@ -23,10 +23,10 @@ import {
  * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
  * lines a minute, so an audit log of 1 GiB lasts more than a week.
  */
-const ANONYMOUS_LIMITS: RepetitionLimits = { tellMax: 100, alikeMax: 10 }
-const AUTHENTICATED_LIMITS: RepetitionLimits = { tellMax: 1_000, alikeMax: 1_000 }
+const ANONYMOUS_LIMITS: RepetitionLimits = { distinctMax: 100, perGroupMax: 10 }
+const AUTHENTICATED_LIMITS: RepetitionLimits = { distinctMax: 1_000, perGroupMax: 1_000 }
 /** The limits for allowed operations, which `audit.log.allowed` enables. */
-const ALLOWED_LIMITS: RepetitionLimits = { tellMax: 10_000, alikeMax: 10_000 }
+const ALLOWED_LIMITS: RepetitionLimits = { distinctMax: 10_000, perGroupMax: 10_000 }
 /** Request fields that hold resource names. Config values and passwords are in other fields. */
 const NAME_FIELDS =
   /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
@@ -87,19 +87,19 @@ interface PendingChange {
 /** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
 export class AuditEvents implements AccessProbe {
   readonly #options: AuditEventsOptions
-  readonly #anonymous: Repetitions
-  readonly #authenticated: Repetitions
-  readonly #allowed: Repetitions
+  readonly #anonymous: EventAggregator
+  readonly #authenticated: EventAggregator
+  readonly #allowed: EventAggregator
 
   constructor(options: AuditEventsOptions) {
     this.#options = options
     const { write, clock } = options
-    this.#anonymous = new Repetitions(write, clock, ANONYMOUS_LIMITS)
-    this.#authenticated = new Repetitions(write, clock, AUTHENTICATED_LIMITS)
-    this.#allowed = new Repetitions(write, clock, ALLOWED_LIMITS)
+    this.#anonymous = new EventAggregator(write, clock, ANONYMOUS_LIMITS)
+    this.#authenticated = new EventAggregator(write, clock, AUTHENTICATED_LIMITS)
+    this.#allowed = new EventAggregator(write, clock, ALLOWED_LIMITS)
   }
 
-  decided({ session, operation, type, name, decision }: Judgement): void {
+  decided({ session, operation, type, name, decision }: AuthorizationResult): void {
     const { isAllowed, reason } = decision
     if (isAllowed && !this.#options.withAllowed) return
     const { principal, host } = session
@@ -108,13 +108,13 @@ export class AuditEvents implements AccessProbe {
       own: { resource: clientText(name) },
       id: {}
     }
-    if (isAllowed) this.#allowed.note('access', 'allowed', occurrence)
-    else this.#aggregatorFor(principal).note('access', 'denied', occurrence)
+    if (isAllowed) this.#allowed.record('access', 'allowed', occurrence)
+    else this.#aggregatorFor(principal).record('access', 'denied', occurrence)
   }
 
   authenticationFailed({ listener, host, connectionId, mechanism, user, isUser, reason }: FailedAuthentication): void {
     const name = user === null ? null : clientText(user)
-    this.#anonymous.note('authentication_failed', 'denied', {
+    this.#anonymous.record('authentication_failed', 'denied', {
       common: { listener, client_host: host, mechanism, reason: clientText(reason) },
       own: name === null ? {} : { user: name },
       id: { connection_id: connectionId },
@@ -140,7 +140,7 @@ export class AuditEvents implements AccessProbe {
   /** Audits a denied admin request. `isUser`: the username exists, even if the password was wrong. */
   adminDenied({ caller, method, path, status, correlationId }: AuditedRequest, isUser: boolean): void {
     const { client_host, ...identity } = caller
-    this.#anonymous.note('admin_refused', 'denied', {
+    this.#anonymous.record('admin_refused', 'denied', {
       common: { client_host, status },
       own: { ...identity, method, path },
       id: { correlation_id: correlationId },
@@ -167,7 +167,7 @@ export class AuditEvents implements AccessProbe {
 
   /** Paging and live views repeat the request, so repetitions are counted for a minute. */
   consoleRead(caller: AuditFields, topic: string): void {
-    this.#allowed.note('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
+    this.#allowed.record('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
   }
 
   /** Returns the probe for requests that change something. */
@@ -179,8 +179,8 @@ export class AuditEvents implements AccessProbe {
         return describer === undefined ? [] : [[key, { api, describer }] as const]
       })
     )
-    const pending = new WeakMap<RequestTrack, PendingChange>()
-    const ended = (track: RequestTrack, response: object | null): void => {
+    const pending = new WeakMap<TrackedRequest, PendingChange>()
+    const ended = (track: TrackedRequest, response: object | null): void => {
       const change = pending.get(track)
       if (change !== undefined) this.#requestEnded(track, change, response)
     }
@@ -205,7 +205,7 @@ export class AuditEvents implements AccessProbe {
 
   /** Writes several lines for a long request, so that a client cannot hide one change among many. */
   #requestEnded(
-    track: RequestTrack,
+    track: TrackedRequest,
     { api, describer, what, requested, isValidateOnly }: PendingChange,
     response: object | null
   ): void {
@@ -238,19 +238,19 @@ export class AuditEvents implements AccessProbe {
   /**
    * Every change by an authenticated principal is written. Other events are aggregated, since clients can flood them.
    */
-  #writerFor(isAlwaysWritten: boolean): Repetitions['note'] {
-    if (!isAlwaysWritten) return this.#authenticated.note.bind(this.#authenticated)
+  #writerFor(isAlwaysWritten: boolean): EventAggregator['record'] {
+    if (!isAlwaysWritten) return this.#authenticated.record.bind(this.#authenticated)
     return (event, outcome, { common, own, id }) => this.#options.write(event, outcome, { ...common, ...own, ...id })
   }
 
-  #aggregatorFor(principal: string): Repetitions {
+  #aggregatorFor(principal: string): EventAggregator {
     return principal === ANONYMOUS ? this.#anonymous : this.#authenticated
   }
 }
 
 /** The mechanism with which the client failed to authenticate. Null if the connection closed for another reason. */
 function failedMechanism({ authentication = null }: Session, { reason, detail }: ConnectionEnd): string | null {
-  if (reason === 'tls') return isAboutClient(detail) ? 'TLS' : null
+  if (reason === 'tls') return isClientAuthFailure(detail) ? 'TLS' : null
   // If the client had chosen a mechanism, its failure has already been audited.
   const hasNotTried = authentication?.isPending === true && authentication.mechanism === null
   return reason === 'policy' && hasNotTried ? 'none' : null

@@ -1,7 +1,7 @@
 // Connects audit events to the audit log, if one is configured.
 import type { Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import { isShownSetting } from '../../config/describe.ts'
+import { isLoggableSetting } from '../../config/describe.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
 import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
@@ -29,7 +29,9 @@ export class AuditTrail {
       this.#file?.write(event, { outcome, ...fields })
     }
     this.events =
-      values['audit.log.path'] === '' ? null : new AuditEvents({ write, clock, withAllowed, isShown: isShownSetting })
+      values['audit.log.path'] === ''
+        ? null
+        : new AuditEvents({ write, clock, withAllowed, isShown: isLoggableSetting })
   }
 
   /** Combines the request probe with the audit log's. */

@@ -1,7 +1,7 @@
 // Logs slow and failed requests, and closed or rejected connections. The debug level logs all of them.
 import { CLOSED_BY_PEER, type ConnectionEnd } from '../../net/connection.ts'
 import type { ConnectionLog } from '../../net/listener.ts'
-import type { RequestTrack, Surplus } from '../../net/pipeline/request-probe.ts'
+import type { TrackedRequest, TrailingBytes } from '../../net/pipeline/request-probe.ts'
 import type { Session } from '../../security/session.ts'
 import type { PhaseSpan } from '../request-phases.ts'
 import { rounded } from '../telemetry.ts'
@@ -12,7 +12,7 @@ import type { RepeatedLines } from './repeated-lines.ts'
 /** A request whose response has been sent, or that gets no response. */
 export interface CompletedRequest {
   readonly apiName: string
-  readonly track: RequestTrack
+  readonly track: TrackedRequest
   readonly subject: Pick<RequestSubject, 'topic' | 'partition' | 'groupId'>
   readonly phases: readonly PhaseSpan[]
   /** The request's latency without intentional waits, such as long polls and rebalances. */
@@ -56,7 +56,7 @@ export class RequestLines {
   }
 
   /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
-  surplus({ api, byteCount, software }: Surplus): void {
+  surplus({ api, byteCount, software }: TrailingBytes): void {
     const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
     if (this.#loggedSoftware.has(name) || this.#loggedSoftware.size === SOFTWARE_MAX) return
     this.#loggedSoftware.add(name)

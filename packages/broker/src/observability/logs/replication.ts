@@ -2,7 +2,7 @@
 import type { ControllerEvent } from '../../controller/controller-probe.ts'
 import type { Violation } from '../../controller/partition-invariants.ts'
 import type { Replica } from '../../replica/replica.ts'
-import type { PartitionSetOptions } from '../../replica/replica-manager.ts'
+import type { ReplicaManagerOptions } from '../../replica/replica-manager.ts'
 import type { ReplicaMoverOptions } from '../../replica/replica-mover.ts'
 import type { ReplicationEvents } from '../../replica/replication/replication.ts'
 import type { Log } from './log.ts'
@@ -80,7 +80,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const message = 'the leader cannot serve a partition, and asks the controller to elect another replica'
       repeated.write('yielded', { log, level: 'warn', message, fields })
     },
-    contradicted(replica, offset) {
+    committedDivergence(replica, offset) {
       const fields = {
         event: 'replica_contradicted',
         ...partitionFields(replica),
@@ -89,7 +89,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       }
       log.error('the leader lacks committed records: this follower keeps them and stops fetching', fields)
     },
-    refused(replica, error) {
+    invalidBatch(replica, error) {
       const fields = { event: 'replica_refused', ...partitionFields(replica), err: error }
       const message = 'the leader sent corrupt records: check its disk'
       repeated.remind(`refused ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
@@ -99,11 +99,11 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const message = "the leader cannot read its log for a follower's fetch"
       repeated.remind(`unreadable ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
-    damaged(replica, hasOtherIsrMember) {
+    corrupt(replica, hasOtherIsrMember) {
       const fields = {
         event: 'replica_damaged',
         ...partitionFields(replica),
-        ...(replica.damage && { err: replica.damage })
+        ...(replica.corruption && { err: replica.corruption })
       }
       const remedy = hasOtherIsrMember
         ? 'its files are quarantined and it resyncs from another replica; check the disk'
@@ -119,7 +119,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
 /** Logs the records and directories that this broker discards or quarantines. */
 export function quarantineLines(
   log: Log
-): Required<Pick<PartitionSetOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray'>> {
+): Required<Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray'>> {
   return {
     onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
       log.warn('the leader lacks uploaded records, so it discards its log and continues at the end of its remote log', {

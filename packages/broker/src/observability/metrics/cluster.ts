@@ -79,7 +79,7 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(RAFT_GROUP, op)
   return {
     elected: () => elections.add(1),
-    defeated: how => cells.raftElections.child(RAFT_GROUP, how).add(1),
+    electionLost: how => cells.raftElections.child(RAFT_GROUP, how).add(1),
     leaderChanged(leaderlessMs, { nodeId, term }) {
       cells.raftLeaderChanges.child(RAFT_GROUP).add(1)
       cells.raftElectionDuration.child(RAFT_GROUP).observe(leaderlessMs / 1000)

@@ -2,7 +2,7 @@
 import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
 import type { ConnectionProbe, RejectReason } from '../../net/connection-probe.ts'
 import type { SocketTotals } from '../../net/listener.ts'
-import type { NetworkErrorReason, OrderlyEnd } from '../../net/pipeline/exchange.ts'
+import type { NetworkErrorReason, NormalCloseReason } from '../../net/pipeline/exchange.ts'
 
 // The label value of each reason. The Record type makes a missing reason a compile error.
 const REJECT_REASONS: Record<RejectReason, string> = {
@@ -23,7 +23,7 @@ const ERROR_REASONS: Record<NetworkErrorReason, string> = {
   tls: 'tls'
 }
 
-const CLOSE_REASONS: Record<NetworkErrorReason | OrderlyEnd, string> = {
+const CLOSE_REASONS: Record<NetworkErrorReason | NormalCloseReason, string> = {
   ...ERROR_REASONS,
   policy: 'policy',
   client: 'client',
@@ -87,7 +87,7 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
   const { cells } = metrics
   metrics.beforeRender(() => {
     let outputBytes = 0
-    let queuedAnswers = 0
+    let queuedResponses = 0
     const software = new Map<string, { readonly labels: readonly [string, string]; count: number }>()
     for (const { name, listener, isEncrypted, isInterBroker = false } of listeners()) {
       const totals = listener.sockets()
@@ -95,7 +95,7 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
       cells.connectionsThrottled.child(name).set(totals.throttled)
       if (!isEncrypted) cells.insecureConnections.child(name, 'plaintext').set(totals.connections)
       outputBytes += totals.outputBytes
-      queuedAnswers += totals.queuedAnswers
+      queuedResponses += totals.queuedResponses
       if (isInterBroker) continue
       for (const each of totals.software) {
         const key = `${each.name} ${each.version}`
@@ -106,7 +106,7 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
     }
     cells.socketBuffered.child('in').set(inputBytes())
     cells.socketBuffered.child('out').set(outputBytes)
-    cells.responseQueueSize.set(queuedAnswers)
+    cells.responseQueueSize.set(queuedResponses)
     collectClientSoftware(cells, [...software.values()])
   })
 }

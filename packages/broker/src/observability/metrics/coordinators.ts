@@ -2,7 +2,7 @@
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { GroupProbe } from '../../coordinator/group/group-probe.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
-import type { HostProbe } from '../../coordinator/runtime/shard-host.ts'
+import type { ShardProbe } from '../../coordinator/runtime/shard-host.ts'
 import type {
   AbortReason,
   TransactionCounts,
@@ -56,7 +56,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
 }
 
 /** Reports the loading of __consumer_offsets partitions. */
-export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): HostProbe {
+export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('group').observe(tookMs / 1000)
@@ -115,7 +115,7 @@ export function bindTransactions(metrics: BrokerMetrics, counts: () => Transacti
 }
 
 /** Reports the loading of __transaction_state partitions. */
-export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): HostProbe {
+export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('transaction').observe(tookMs / 1000)

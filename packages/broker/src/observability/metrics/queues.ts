@@ -16,7 +16,13 @@ import {
   type QueueView,
   queueSum
 } from '../../cluster-view/queues/queue-view.ts'
-import type { JobOutcome, QueueName, QueueProbe, RetryCause, ShareProbe } from '../../share/share-probe.ts'
+import type {
+  RecordOutcome,
+  RetryCause,
+  SharePartitionName,
+  SharePartitionProbe,
+  ShareProbe
+} from '../../share/share-probe.ts'
 import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { ifKnown, type LagGauge } from './lag.ts'
@@ -133,8 +139,8 @@ const TOTAL_OF = {
   dead_lettered: 'deadLettered',
   discarded: 'discarded',
   deleted: 'deleted'
-} as const satisfies Record<JobOutcome, keyof JobTotals>
-const OUTCOMES = Object.keys(TOTAL_OF) as JobOutcome[]
+} as const satisfies Record<RecordOutcome, keyof JobTotals>
+const OUTCOMES = Object.keys(TOTAL_OF) as RecordOutcome[]
 const CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
 
 export interface QueueEventsOptions extends Telemetry {
@@ -161,11 +167,11 @@ export class QueueEvents implements ShareProbe {
   }
 
   /** The job totals of a share partition, which are counted even while metrics are disabled. */
-  totalsOf(name: QueueName): JobTotals {
+  totalsOf(name: SharePartitionName): JobTotals {
     return { ...(this.#totals.get(keyOf(name)) ?? NO_TOTALS) }
   }
 
-  opened(name: QueueName): QueueProbe {
+  opened(name: SharePartitionName): SharePartitionProbe {
     const series = this.#seriesOf(name)
     const { counters } = series
     const totals = { ...NO_TOTALS }
@@ -205,7 +211,7 @@ export class QueueEvents implements ShareProbe {
     }
   }
 
-  #seriesOf({ groupId, topic }: QueueName): Series {
+  #seriesOf({ groupId, topic }: SharePartitionName): Series {
     const { metrics, pairsMax } = this.#options
     const hasOwnSeries = this.#series.has(`${topic} ${groupId}`) || this.#series.size < pairsMax()
     if (!hasOwnSeries) metrics.cells.queueDeliveries.noteDropped(1)
@@ -231,7 +237,11 @@ export class QueueEvents implements ShareProbe {
   }
 
   /** One line a minute for each event, group and topic. */
-  #remind({ groupId, topic, partition }: QueueName, level: LogLevel, { message, ...event }: Line & LogFields): void {
+  #remind(
+    { groupId, topic, partition }: SharePartitionName,
+    level: LogLevel,
+    { message, ...event }: Line & LogFields
+  ): void {
     const { log, repeated } = this.#options
     const fields = { ...event, group: clientText(groupId), topic, partition }
     repeated.remind(`${event.event} ${topic} ${fields.group}`, { log, level, message, fields })
@@ -267,7 +277,7 @@ const FAILED = {
 }
 
 /** Topic names have no spaces, so the key is unambiguous. */
-function keyOf({ groupId, topic, partition }: QueueName): string {
+function keyOf({ groupId, topic, partition }: SharePartitionName): string {
   return `${topic} ${partition} ${groupId}`
 }
 

@@ -2,9 +2,9 @@
 import { assert } from '@streambus/base'
 import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
 import type { FieldSpec } from '@streambus/protocol'
-import type { ParseErrorReason, RequestProbe, RequestTrack } from '../../net/pipeline/request-probe.ts'
+import type { ParseErrorReason, RequestProbe, TrackedRequest } from '../../net/pipeline/request-probe.ts'
 import { activeMsOf, completionPhaseOf, type Phase } from '../request-phases.ts'
-import { classOf, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
+import { classifyError, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
 
 /** The parts of a Kafka API definition that the metrics need. */
 export interface MeasuredApi {
@@ -29,7 +29,7 @@ export interface RequestBinding {
   /** Receives the wait times of delayed requests. */
   readonly waits: WaitProbe
   /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
-  readonly onError?: (request: RequestTrack, first: number, serverError: number) => void
+  readonly onError?: (request: TrackedRequest, first: number, serverError: number) => void
 }
 
 const WAIT_OF_API: Readonly<Record<string, WaitOperation>> = {
@@ -47,7 +47,7 @@ export function apiLabel(name: string, isFollower = false): string {
   return isFollower ? FETCH_FOLLOWER : 'FetchConsumer'
 }
 
-export function isFromBroker({ session }: RequestTrack): boolean {
+export function isFromBroker({ session }: TrackedRequest): boolean {
   return typeof session.brokerId === 'number'
 }
 
@@ -173,7 +173,7 @@ class ApiCells {
   }
 
   #createErrorSeries(code: number): { readonly counter: Counter; readonly errorClass: ErrorClass } {
-    const { name, errorClass } = classOf(code)
+    const { name, errorClass } = classifyError(code)
     const found = { counter: this.#cells.requestErrors.child(this.#name, name, errorClass), errorClass }
     this.#errors.set(code, found)
     return found
@@ -196,7 +196,7 @@ class ApiTable {
     this.#followerSlot = this.#bySlot.length
   }
 
-  slotOf(request: RequestTrack): number {
+  slotOf(request: TrackedRequest): number {
     const fetch = this.#fetch
     if (request.apiKey !== fetch?.key || !isFromBroker(request)) return request.apiKey
     // Created on first use: a single broker has no followers.
@@ -227,8 +227,8 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
     sent.count()
   })
   return {
-    surplus: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
-    refused: reason => refused[PARSE_ERRORS[reason]]?.add(1),
+    trailingBytes: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
+    rejected: reason => refused[PARSE_ERRORS[reason]]?.add(1),
     started: request => table.at(table.slotOf(request)).inFlight.add(1),
     finished(request, response) {
       const slot = table.slotOf(request)
@@ -257,7 +257,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   }
 }
 
-function bufferFinished(api: ApiCells, slot: number, request: RequestTrack, rows: MeasurementBuffer): void {
+function bufferFinished(api: ApiCells, slot: number, request: TrackedRequest, rows: MeasurementBuffer): void {
   const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
   const { numbers } = rows
   const at = rows.next()
@@ -295,7 +295,7 @@ function recordFinished(api: ApiCells, numbers: Float64Array, at: number): void 
   api.results.bad.add(badCount)
 }
 
-function recordLatency(api: ApiCells, request: RequestTrack, limits: RequestLimits): void {
+function recordLatency(api: ApiCells, request: TrackedRequest, limits: RequestLimits): void {
   const activeMs = activeMsOf(request, api.completionPhase)
   if (activeMs > limits['slow.request.ms']) api.slow.add(1)
   if (api.sli === null || isFromBroker(request)) return
@@ -306,7 +306,7 @@ function recordLatency(api: ApiCells, request: RequestTrack, limits: RequestLimi
 }
 
 /** JoinGroup and SyncGroup wait until their response is ready. A long poll's wait excludes the read that follows. */
-function reportWait(waits: WaitProbe, api: ApiCells, request: RequestTrack): void {
+function reportWait(waits: WaitProbe, api: ApiCells, request: TrackedRequest): void {
   if (api.waitOperation === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
   const waitedMs = readyMs - handledMs

@@ -23,7 +23,7 @@ const GROUP_PROTOCOL_ERRORS: ReadonlySet<ErrorName> = new Set([
 /** CORRUPT_MESSAGE is retriable, but it is the producer's fault. */
 const CLIENT_ERRORS: ReadonlySet<ErrorName> = new Set(['CORRUPT_MESSAGE'] satisfies ErrorName[])
 
-export function classOf(code: number): { readonly name: string; readonly errorClass: ErrorClass } {
+export function classifyError(code: number): { readonly name: string; readonly errorClass: ErrorClass } {
   const { name, retriable } = errorByCode(code)
   if (SERVER_ERRORS.has(name)) return { name, errorClass: 'server' }
   if (CLIENT_ERRORS.has(name)) return { name, errorClass: 'client' }

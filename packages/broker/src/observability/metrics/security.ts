@@ -2,7 +2,7 @@
 import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { TlsProbe } from '../../net/connection-probe.ts'
-import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
+import type { AccessProbe, AuthorizationResult } from '../../security/acl/session-access.ts'
 import type { QuotaProbe } from '../../security/quota/quotas.ts'
 import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
 import type { AuditEvents } from '../audit/audit-events.ts'
@@ -30,20 +30,25 @@ export function bindAuthentication(
   { listener, host, connectionId, isUser }: AuthenticatingClient
 ): AuthenticationProbe {
   const clientFields = { listener, client_host: host, connection_id: connectionId }
-  const count = (mechanism: string, result: 'success' | 'failure', tookMs: number, isAgain: boolean): void => {
+  const count = (
+    mechanism: string,
+    result: 'success' | 'failure',
+    tookMs: number,
+    isReauthentication: boolean
+  ): void => {
     cells.authenticationAttempts.add(1)
     cells.saslAuthentications.child(listener, mechanism, result).add(1)
     cells.saslHandshakeDuration.child(mechanism).observe(tookMs / 1000)
-    if (isAgain) cells.saslReauthentications.child(result).add(1)
+    if (isReauthentication) cells.saslReauthentications.child(result).add(1)
   }
   return {
-    succeeded(mechanism, user, { tookMs, isAgain }) {
-      count(mechanism, 'success', tookMs, isAgain)
+    succeeded(mechanism, user, { tookMs, isReauthentication }) {
+      count(mechanism, 'success', tookMs, isReauthentication)
       if (!log.isEnabled('debug')) return
       log.debug('client authenticated', { event: 'authenticated', ...clientFields, mechanism, user: clientText(user) })
     },
-    failed(mechanism, { reason, user, message }, { tookMs, isAgain }) {
-      count(mechanism, 'failure', tookMs, isAgain)
+    failed(mechanism, { reason, user, message }, { tookMs, isReauthentication }) {
+      count(mechanism, 'failure', tookMs, isReauthentication)
       cells.authenticationFailures.add(1)
       cells.saslFailures.child(mechanism, reason).add(1)
       const named = user === null ? {} : { user: clientText(user) }
@@ -69,8 +74,8 @@ type AuthorizationSinks = Logging & { readonly image: Pick<MetadataImage, 'acls'
 export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationSinks): AccessProbe {
   const { cells } = metrics
   metrics.beforeRender(() => cells.acls.set(image.acls.size))
-  const counters = new WeakMap<Judgement, Counter>()
-  const counterOf = (authorization: Judgement): Counter => {
+  const counters = new WeakMap<AuthorizationResult, Counter>()
+  const counterOf = (authorization: AuthorizationResult): Counter => {
     const { operation, type, decision } = authorization
     const labels = [operation.toLowerCase(), type.toLowerCase(), decision.isAllowed ? 'allowed' : 'denied'] as const
     const counter = cells.authorizationDecisions.child(...labels)

@@ -265,7 +265,7 @@ export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): C
       log.error(`compaction failed and left the log unchanged; it is retried in ${Math.ceil(retryMs / 1000)} s`, fields)
     },
     uncleanable: count => cells.compactionUncleanable.set(count),
-    looked({ maxDirtyRatio, backlogBytes }) {
+    scanned({ maxDirtyRatio, backlogBytes }) {
       cells.compactionMaxDirtyRatio.set(maxDirtyRatio)
       cells.compactionBacklog.set(backlogBytes)
     }
@@ -324,7 +324,7 @@ export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): Retentio
       const fields = { event: 'clock_stepped', direction, wall: isoTime(wallMs), expected: isoTime(expectedMs) }
       log[direction === 'off' ? 'info' : 'warn'](CLOCK_STEP_MESSAGES[direction], fields)
     },
-    believed: wallMs =>
+    trusted: wallMs =>
       log.info('retention follows the wall clock again', { event: 'clock_believed', wall: isoTime(wallMs) }),
     behind: behindMs => cells.retentionClockBehind.set(behindMs / 1000)
   }

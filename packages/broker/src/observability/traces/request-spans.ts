@@ -1,7 +1,7 @@
 // Builds the trace spans of a finished request: one for the request and one for each phase.
 import type { ByteSource } from '@streambus/base'
 import { countRecords, RECORDS_START, readRecordCount } from '@streambus/protocol/records'
-import type { RequestTrack } from '../../net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../net/pipeline/request-probe.ts'
 import type { PhaseSpan } from '../request-phases.ts'
 import { producerContext, type TraceContext } from './trace-context.ts'
 
@@ -42,7 +42,7 @@ const OPERATIONS: Readonly<Record<string, { readonly name: string; readonly type
 
 export interface RequestSpans {
   readonly apiName: string
-  readonly track: RequestTrack
+  readonly track: TrackedRequest
   readonly subject: RequestSubject
   readonly phases: readonly PhaseSpan[]
   /** The Kafka name of a server error. Null on success and for client errors. */
@@ -76,7 +76,7 @@ export function spansOf({ apiName, track, subject, phases, error, errorType }: R
   return [root, ...children]
 }
 
-function attributesOf(apiName: string, track: RequestTrack, subject: RequestSubject, errorType: string | null) {
+function attributesOf(apiName: string, track: TrackedRequest, subject: RequestSubject, errorType: string | null) {
   const { clientId, session, correlationId, apiVersion, requestBytes, responseBytes } = track
   const { topic, partition, offset, messageCount, groupId } = subject
   const operation = OPERATIONS[apiName]

@@ -3,7 +3,7 @@ import type { Link } from '@opentelemetry/api'
 import type { OTLPExporterBase, OTLPExporterError } from '@opentelemetry/otlp-exporter-base'
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
 import type { Clock } from '@streambus/base'
-import { atMost } from '@streambus/base/scheduling'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { SpanSpec } from './request-spans.ts'
 import type { TraceContext } from './trace-context.ts'
 
@@ -92,7 +92,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     async close(graceMs) {
       // Export failures have already been reported to the probe, batch by batch.
       const sent = provider.shutdown().catch(() => {})
-      await atMost(clock, graceMs, sent)
+      await waitAtMost(clock, graceMs, sent)
       queue.close(graceMs)
     }
   }

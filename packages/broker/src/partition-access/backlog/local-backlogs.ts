@@ -4,7 +4,7 @@ import { runSliced, slicedResult } from '@streambus/base/scheduling'
 import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
 import type { Replica } from '../../replica/replica.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import {
   type Backlog,
   type BacklogQuery,
@@ -31,7 +31,7 @@ const CACHE_PERIOD_MS = 300_000
 const NO_RECORDS = { records: 0, isExact: true }
 
 export interface LocalBacklogsOptions {
-  readonly partitions: Pick<PartitionSet, 'leader' | 'all'>
+  readonly partitions: Pick<ReplicaManager, 'leader' | 'all'>
   readonly clock: Clock
   /** The clock that retention uses. */
   readonly retentionNowMs: () => number
@@ -256,7 +256,7 @@ export class LocalBacklogs {
   /** A new leader's high watermark may be below the previous one until its followers have fetched. */
   #leaderReplica({ topic, partition }: PartitionId): Replica | null {
     const leader = this.#options.partitions.leader(topic, partition)
-    return this.#isStopped || typeof leader === 'string' || !leader.isEndKnown ? null : leader.replica
+    return this.#isStopped || typeof leader === 'string' || !leader.isHighWatermarkCurrent ? null : leader.replica
   }
 
   #historyOf(replica: Replica): History {

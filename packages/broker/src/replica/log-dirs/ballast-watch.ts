@@ -43,7 +43,7 @@ export class BallastWatch {
   constructor(options: BallastWatchOptions) {
     this.#options = options
     this.#directories = [...options.states].map(([directory, state]) => {
-      directory.ballast.onGiven(() => this.#evaluate())
+      directory.ballast.onReleased(() => this.#evaluate())
       return { directory, state, device: this.#space(directory)?.device ?? null, retryMs: 0 }
     })
   }
@@ -63,7 +63,7 @@ export class BallastWatch {
     if (!this.#isRunning) return
     for (const watched of this.#directories) {
       const { directory, state, retryMs } = watched
-      if (directory.ballast.isThere || state.isStalled || this.#options.clock.monotonicMs() < retryMs) continue
+      if (directory.ballast.isAllocated || state.isStalled || this.#options.clock.monotonicMs() < retryMs) continue
       const availableBytes = this.#space(directory)?.availableBytes ?? 0
       if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#restoreBallast(watched)
     }
@@ -72,7 +72,7 @@ export class BallastWatch {
 
   #restoreBallast(watched: WatchedDirectory): void {
     // The directory's logs report a failing disk.
-    if (tryDisk(() => watched.directory.ballast.takeOn()) === true) return
+    if (tryDisk(() => watched.directory.ballast.allocate()) === true) return
     watched.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
   }
 
@@ -80,7 +80,7 @@ export class BallastWatch {
     if (!this.#isRunning) return
     for (const { state, directory, device } of this.#directories) {
       const isFull = this.#directories.some(
-        other => !other.directory.ballast.isThere && (other.directory === directory || other.device === device)
+        other => !other.directory.ballast.isAllocated && (other.directory === directory || other.device === device)
       )
       if (isFull === state.isFull) continue
       const refusal = isFull ? rejectionMessage(directory) : null

@@ -24,7 +24,7 @@ export class DirectoryState {
    * released.
    */
   releaseBallast(): boolean {
-    return this.#ballast.give()
+    return this.#ballast.release()
   }
 
   /** Why producers are rejected, as a message for them and the operator; null while they are accepted. */

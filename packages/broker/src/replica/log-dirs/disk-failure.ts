@@ -1,7 +1,7 @@
 // Disk errors in log directories: tolerates those of optional work, and explains fatal ones to the operator.
 import { resolve, sep } from 'node:path'
 import { DiskError } from '@streambus/base'
-import { isShortage } from '@streambus/storage-log'
+import { isResourceExhausted } from '@streambus/storage-log'
 
 export interface DiskFailure {
   /** The absolute path of the entry of `log.dirs`. */
@@ -18,7 +18,7 @@ export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFai
   const [logDir] = containing.toSorted((a, b) => b.length - a.length)
   if (logDir === undefined) return null
   const exiting = `the broker is exiting because log directory ${logDir} has failed (${error.code})`
-  if (isShortage(error)) {
+  if (isResourceExhausted(error)) {
     return { logDir, message: `${exiting}: free space on its disk or raise the file descriptor limit, and restart` }
   }
   const others =

@@ -74,7 +74,7 @@ export class DiskWatch {
    * Why no partitions may be created: the ballast is in use in the directory of `path`, which holds the metadata, or in
    * all log directories. Null if they may.
    */
-  fullFor(path: string): string | null {
+  diskFullReason(path: string): string | null {
     const full = [...this.#states.values()].filter(({ isFull }) => isFull)
     const own = full.find(state => path.startsWith(`${state.path}/`))
     const blocking = own ?? (full.length === this.#states.size ? full[0] : undefined)

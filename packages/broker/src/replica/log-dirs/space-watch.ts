@@ -133,7 +133,7 @@ export function freeSpaceProblem(disk: Disk, directories: readonly LogDirectory[
  */
 export function spareBytesIn(disk: Disk, { path, ballast }: LogDirectory): number {
   try {
-    if (disk.space(path).availableBytes < BALLAST_BYTES) ballast.give()
+    if (disk.space(path).availableBytes < BALLAST_BYTES) ballast.release()
     return Math.max(0, disk.space(path).availableBytes - BALLAST_BYTES / 2)
   } catch (error) {
     // The directory's logs report a failing disk.

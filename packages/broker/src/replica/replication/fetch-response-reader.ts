@@ -1,7 +1,7 @@
 // Reads a leader's Fetch responses into pooled buffers. All replicated records pass through here.
 import type { BufferPool, ReadInto } from '@streambus/base'
 import { checkFrameLength, FRAME_LENGTH_BYTES } from '@streambus/protocol'
-import type { AnswerSource } from '@streambus/wire-client'
+import type { ResponseSource } from '@streambus/wire-client'
 
 const READ_BYTES_MIN = 64 * 1024
 
@@ -9,7 +9,7 @@ const READ_BYTES_MIN = 64 * 1024
  * The caller uses a response after the socket read has returned and before the next read returns. So a buffer that was
  * handed out goes back to the pool when the next bytes arrive.
  */
-export class FetchResponseReader implements ReadInto, AnswerSource {
+export class FetchResponseReader implements ReadInto, ResponseSource {
   readonly #pool: BufferPool
   readonly #frameBytesMax: number
   #onResponse: (frame: Buffer) => void = () => {}

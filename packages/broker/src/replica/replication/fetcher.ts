@@ -2,7 +2,7 @@
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import type { Following, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
+import type { FollowerFetchState, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 import { CatchUpLimit, type ReassignmentThrottle } from './reassignment-throttle.ts'
 
@@ -47,7 +47,7 @@ export interface FetcherOptions {
   readonly throttle: ReassignmentThrottle
   /** Called with a Kafka error name, DISCONNECTED or TIMED_OUT. */
   readonly onFailed: (error: string) => void
-  readonly onRecords: (fetchState: Following, byteCount: number) => void
+  readonly onRecords: (fetchState: FollowerFetchState, byteCount: number) => void
 }
 
 /**
@@ -57,13 +57,13 @@ export interface FetcherOptions {
 export class Fetcher {
   readonly #options: FetcherOptions
   #link: LeaderLink
-  readonly #followed = new PartitionMap<Following>()
+  readonly #followed = new PartitionMap<FollowerFetchState>()
   /** Partitions to include in the next request. */
-  readonly #due = new Set<Following>()
+  readonly #due = new Set<FollowerFetchState>()
   /** Partitions that are waiting for their fsync. */
-  readonly #syncing = new Set<Following>()
+  readonly #syncing = new Set<FollowerFetchState>()
   readonly #catchUp = new CatchUpLimit()
-  #forgotten: Following[] = []
+  #forgotten: FollowerFetchState[] = []
   #sessionId = 0
   #sessionEpoch = 0
   /** Counts sessions, so that responses of an earlier one are ignored. */
@@ -88,13 +88,13 @@ export class Fetcher {
     return this.#followed.size
   }
 
-  add(fetchState: Following): void {
+  add(fetchState: FollowerFetchState): void {
     const { topicId, index } = fetchState.replica
     this.#followed.set(topicId, index, fetchState)
     this.#requestWhenDurable(fetchState)
   }
 
-  remove(fetchState: Following): void {
+  remove(fetchState: FollowerFetchState): void {
     const { topicId, index } = fetchState.replica
     if (this.#followed.get(topicId, index) !== fetchState) return
     this.#followed.delete(topicId, index)
@@ -105,7 +105,7 @@ export class Fetcher {
   }
 
   /** Called when the fetched records of `fetchState` are fsynced. One request reports all partitions of that fsync. */
-  durable(fetchState: Following): void {
+  durable(fetchState: FollowerFetchState): void {
     if (!fetchState.isDurable || !this.#syncing.delete(fetchState)) return
     this.#enqueue(fetchState)
     if (this.#isSendScheduled) return
@@ -123,14 +123,14 @@ export class Fetcher {
     this.#link.close()
   }
 
-  #requestWhenDurable(fetchState: Following): void {
+  #requestWhenDurable(fetchState: FollowerFetchState): void {
     if (fetchState.isDurable) this.#enqueue(fetchState)
     else this.#syncing.add(fetchState)
     this.#maybeSend()
   }
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
-  #enqueue(fetchState: Following): void {
+  #enqueue(fetchState: FollowerFetchState): void {
     const waitMs = isBeingAdded(fetchState) ? this.#options.throttle.waitMs : 0
     if (waitMs <= 0) return void this.#due.add(fetchState)
     mark('a reassignment is throttled')
@@ -193,7 +193,7 @@ export class Fetcher {
 
   #request(number: number): Input<FetchRequest> {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
-    const topics = new Map<string, ReturnType<Following['request']>[]>()
+    const topics = new Map<string, ReturnType<FollowerFetchState['request']>[]>()
     let catchUpBytes: number | undefined
     for (const fetchState of this.#due) {
       // The topic had `flush.policy=os` when the partition was queued.
@@ -269,12 +269,12 @@ export class Fetcher {
     this.#maybeSend()
   }
 
-  #requestAfterBackoff(fetchState: Following): void {
+  #requestAfterBackoff(fetchState: FollowerFetchState): void {
     fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs)
     this.#requestAfter(fetchState, fetchState.backoffMs)
   }
 
-  #requestAfter(fetchState: Following, delayMs: number): void {
+  #requestAfter(fetchState: FollowerFetchState, delayMs: number): void {
     this.#options.clock.after(delayMs, () => {
       const { topicId, index } = fetchState.replica
       if (!this.#isClosed && this.#followed.get(topicId, index) === fetchState) this.#requestWhenDurable(fetchState)
@@ -313,12 +313,12 @@ export class Fetcher {
 }
 
 /** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
-function isBeingAdded({ replica }: Following): boolean {
+function isBeingAdded({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
 }
 
 /** A read error during truncation may be transient. */
-function accept(fetchState: Following, partition: LeaderResponse): FollowStep {
+function accept(fetchState: FollowerFetchState, partition: LeaderResponse): FollowStep {
   try {
     return fetchState.accept(partition)
   } catch (error) {

@@ -1,7 +1,7 @@
 // The follower state of one replica: builds its fetch requests and applies the responses.
 import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
-import { AppendRefused, isUnreadable } from '@streambus/storage-log'
+import { AppendError, isUnreadable } from '@streambus/storage-log'
 import type { DiscardedRecords } from '../discarded-records.ts'
 import { WITHDRAWN_LOG_START } from '../isr-tracker.ts'
 import { gapEnd, lastGapEnd } from '../log-gaps.ts'
@@ -27,16 +27,16 @@ export interface FollowerEvents {
   /** The records that an unclean election has discarded cannot be saved now, so the follower does not truncate them. */
   notSaved?(replica: Replica, error: Error): void
   /** The leader's log contradicts committed records. The follower keeps them and stops fetching. */
-  contradicted(replica: Replica, offset: number): void
+  committedDivergence(replica: Replica, offset: number): void
   /** The leader has sent an invalid record batch, so its disk may be corrupt. */
-  refused(replica: Replica, error: AppendRefused): void
+  invalidBatch(replica: Replica, error: AppendError): void
 }
 
 /**
  * Follows `leader` in one epoch. A fetch offset confirms that all records below it are durable, so the follower fetches
  * again only after the fsync of the last response.
  */
-export class Following {
+export class FollowerFetchState {
   readonly replica: Replica
   readonly leader: number
   readonly leaderEpoch: number
@@ -65,7 +65,7 @@ export class Following {
       readonly leader: number
       readonly leaderEpoch: number
       readonly events: FollowerEvents
-      readonly onDurable: (fetchState: Following) => void
+      readonly onDurable: (fetchState: FollowerFetchState) => void
     }
   ) {
     this.replica = replica
@@ -79,7 +79,7 @@ export class Following {
     }
     this.#isUnmatched = !replica.isInIsr
     if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
-    replica.log.retractEpoch()
+    replica.log.removeEmptyEpochs()
     replica.attachFollower(this.#onDurable)
     if (!this.isDurable) replica.log.requestSync()
   }
@@ -116,7 +116,7 @@ export class Following {
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
     // The leader could not resolve an epoch above its own.
     if (lastEpoch > this.leaderEpoch) {
-      this.replica.damaged(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
+      this.replica.markCorrupt(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
     }
     // See `#canContinue`. After an unclean election such a log may be caught up, and must not join the ISR.
     const willResync = lastEpoch >= 0 && !this.#isCopiedFromStart && this.replica.isBelowPurgedOffset
@@ -161,7 +161,7 @@ export class Following {
     if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
     if (isFaultAt('a follower cannot apply a response')) return 'later'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
-    replica.commitFollowed(response.highWatermark)
+    replica.updateHighWatermark(response.highWatermark)
     replica.recordReplicatedOffset(response.compaction.purgeLimit)
     // DeleteRecords waits for the next request, which reports the new log start.
     return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
@@ -191,7 +191,7 @@ export class Following {
     mark('a follower is out of range')
     // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
     if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
-      if (!this.replica.isDamaged) this.#events.resynced?.(this.replica, logEndOffset)
+      if (!this.replica.needsRepair) this.#events.resynced?.(this.replica, logEndOffset)
       this.replica.markForResync(logEndOffset + 1)
       return 'later'
     }
@@ -288,8 +288,8 @@ export class Following {
     try {
       replica.appendAsFollower(records, leaderEpoch)
     } catch (error) {
-      if (!(error instanceof AppendRefused)) throw error
-      if (error.errorName === 'CORRUPT_MESSAGE') this.#events.refused(replica, error)
+      if (!(error instanceof AppendError)) throw error
+      if (error.errorName === 'CORRUPT_MESSAGE') this.#events.invalidBatch(replica, error)
       isAppended = false
     }
     replica.log.requestSync()
@@ -324,7 +324,7 @@ export class Following {
       const isHarmless = this.#isExplainedByGaps(target, response)
       if (isHarmless === null) return 'later'
       if (!isHarmless) {
-        this.#events.contradicted(replica, target)
+        this.#events.committedDivergence(replica, target)
         return 'stop'
       }
     }

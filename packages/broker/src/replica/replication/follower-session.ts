@@ -7,7 +7,7 @@ import type { FollowerContact } from '../isr-tracker.ts'
 import type { Leadership, LogEndWatcher } from '../leadership.ts'
 import { gapEnd } from '../log-gaps.ts'
 import type { Replica } from '../replica.ts'
-import type { PartitionSet } from '../replica-manager.ts'
+import type { ReplicaManager } from '../replica-manager.ts'
 import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -24,7 +24,7 @@ type PartitionResponse = Response['responses'][number]['partitions'][number]
 
 export interface SessionHost {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly partitions: Pick<ReplicaManager, 'leaderById'>
   readonly probe: Pick<ReplicationProbe, 'bytesOut' | 'replicated'>
   /** The leader cannot read the replica's log. */
   readonly onStorageError: (replica: Replica, error: Error) => void

@@ -2,7 +2,7 @@
 import { type Clock, mark } from '@streambus/base'
 import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
-import type { CorruptPartition, PartitionSet } from '../replica-manager.ts'
+import type { CorruptPartition, ReplicaManager } from '../replica-manager.ts'
 
 /** The retry interval of a corrupt replica's request to leave the ISR. */
 const RETRY_MS = 1_000
@@ -10,7 +10,7 @@ const RETRY_MS = 1_000
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
-  readonly partitions: Pick<PartitionSet, 'damaged' | 'resetCorruptReplicas'>
+  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** False: elections do not compare logs, so a leader that yields would be elected again. Default: true. */
@@ -35,7 +35,7 @@ export class ReplicaRepair {
   /** Called a few times a second. */
   tick(): void {
     const { partitions, follow, comparesLogs } = this.#options
-    for (const damaged of partitions.damaged()) {
+    for (const damaged of partitions.corruptPartitions()) {
       const { replica, image, step } = damaged
       if (replica !== null) this.#report(replica)
       if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(damaged)
@@ -48,7 +48,7 @@ export class ReplicaRepair {
   }
 
   #report(replica: Replica): void {
-    if (replica.damage === null || this.#found.has(replica)) return
+    if (replica.corruption === null || this.#found.has(replica)) return
     this.#found.add(replica)
     this.#options.onFound(replica, replica.hasOtherIsrMember)
   }

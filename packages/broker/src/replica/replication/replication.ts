@@ -7,11 +7,11 @@ import type { LogReport } from '../../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION } from '../../rpc/table.ts'
 import type { IsrHost, IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
-import type { PartitionSet, ReplicationHost } from '../replica-manager.ts'
+import type { ReplicaManager, ReplicationHost } from '../replica-manager.ts'
 import type { PeerState, ReplicationProbe } from '../replication-probe.ts'
 import { type ClusterDisks, DiskFullReporter } from './disk-full-reporter.ts'
 import { Fetcher, type LeaderLink } from './fetcher.ts'
-import { type FollowerEvents, Following } from './follower-fetch-state.ts'
+import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.ts'
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
 import { ReassignmentThrottle } from './reassignment-throttle.ts'
@@ -43,7 +43,7 @@ export interface ReplicationEvents extends FollowerEvents {
   /** A leader cannot read its log, so another replica should take over. */
   unreadable(replica: Replica, error: Error): void
   /** The replica is corrupt. `hasOtherIsrMember`: it resyncs automatically from another replica. */
-  damaged(replica: Replica, hasOtherIsrMember: boolean): void
+  corrupt(replica: Replica, hasOtherIsrMember: boolean): void
   /** A leader has asked the controller for a successor. */
   yielded?(replica: Replica, reason: string): void
 }
@@ -76,17 +76,17 @@ export interface ReplicationLimits {
   readonly scrubPassMs?: number
 }
 
-/** Pass this to the PartitionSet's constructor, and then the PartitionSet to `start`. */
+/** Pass this to the ReplicaManager's constructor, and then the ReplicaManager to `start`. */
 export class Replication implements ReplicationHost {
   readonly nodeId: number
   readonly clock: Clock
   readonly probe: ReplicationProbe
   readonly #options: ReplicationOptions
   readonly #events: ReplicationEvents
-  #partitions: PartitionSet | null = null
+  #partitions: ReplicaManager | null = null
   /** The fetchers, by the broker id of their leader. */
   readonly #fetchers = new Map<number, Fetcher>()
-  readonly #followed = new Map<Replica, Following>()
+  readonly #followed = new Map<Replica, FollowerFetchState>()
   readonly #throttle: ReassignmentThrottle
   readonly #pauses: PauseDetector
   #sessions: FollowerSessions | null = null
@@ -111,7 +111,7 @@ export class Replication implements ReplicationHost {
     }
   }
 
-  start(partitions: PartitionSet): void {
+  start(partitions: ReplicaManager): void {
     const { clock, nodeId, cluster, firstSessionId, probe } = this.#options
     const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
     this.#partitions = partitions
@@ -123,7 +123,7 @@ export class Replication implements ReplicationHost {
       alterIsr: proposal => cluster.alterIsr(proposal),
       comparesLogs: () => (cluster.protocolVersion?.() ?? 0) >= LOG_COMPARISON_VERSION,
       follow: (...of) => this.follow(...of),
-      onFound: (...of) => this.#events.damaged(...of)
+      onFound: (...of) => this.#events.corrupt(...of)
     })
     const passMs = (): number | undefined => this.#options.limits().scrubPassMs
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
@@ -191,7 +191,7 @@ export class Replication implements ReplicationHost {
     return peerId === request.replicaState.replicaId ? this.handleFetch(request, context) : null
   }
 
-  /** See PartitionSet.describeLog. */
+  /** See ReplicaManager.describeLog. */
   describeLog(topicId: string, index: number): LogReport | null {
     return this.#partitions?.describeLog(topicId, index) ?? null
   }
@@ -242,11 +242,11 @@ export class Replication implements ReplicationHost {
     const existing = this.#followed.get(replica)
     const isSame = existing?.leader === leader && existing.leaderEpoch === leaderEpoch
     if (isSame && existing.isWithdrawn === (replica.repairState !== 'fetching')) return
-    // Before the old Following ends, so that a connection to the same leader stays open.
+    // Before the old FollowerFetchState ends, so that a connection to the same leader stays open.
     const fetcher = this.#fetcherOf(leader)
     this.#end(existing)
-    const onDurable = (durable: Following): void => fetcher.durable(durable)
-    const fetchState = new Following(replica, { leader, leaderEpoch, events: this.#events, onDurable })
+    const onDurable = (durable: FollowerFetchState): void => fetcher.durable(durable)
+    const fetchState = new FollowerFetchState(replica, { leader, leaderEpoch, events: this.#events, onDurable })
     this.#followed.set(replica, fetchState)
     fetcher.add(fetchState)
     if (existing !== undefined) this.#closeIdle(existing.leader)
@@ -259,7 +259,7 @@ export class Replication implements ReplicationHost {
     this.#closeIdle(fetchState.leader)
   }
 
-  #end(fetchState: Following | undefined): void {
+  #end(fetchState: FollowerFetchState | undefined): void {
     if (fetchState === undefined) return
     fetchState.end()
     this.#followed.delete(fetchState.replica)

@@ -12,7 +12,7 @@ const ESTIMATE_MS = 60_000
 /** A pass is planned to end a little early, because its estimate is not exact. */
 const PLANNED_FRACTION = 0.95
 
-export type ScrubbedReplica = Pick<Replica, 'isClosed' | 'isAlone'> & {
+export type ScrubbedReplica = Pick<Replica, 'isClosed' | 'isSoleReplica'> & {
   readonly log: Pick<Replica['log'], 'sizeBytes' | 'segmentCount' | 'checkAll'>
   readonly directory: Pick<Replica['directory'], 'isStalled'>
 }
@@ -78,7 +78,7 @@ export class Scrub {
    */
   #replicas(): ScrubbedReplica[] {
     const { clock, partitions, passMs } = this.#options
-    const replicas = Array.from(partitions.all()).filter(({ isAlone }) => !isAlone)
+    const replicas = Array.from(partitions.all()).filter(({ isSoleReplica }) => !isSoleReplica)
     const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
     const first = Math.floor(((clock.wallMs() % lengthMs) / lengthMs) * replicas.length)
     return [...replicas.slice(first), ...replicas.slice(0, first)]
@@ -123,7 +123,7 @@ class Pass {
       this.#current = { index, stepCount: this.stepCount }
       const { log } = replica
       const checks = log.checkAll(STEP_BYTES)
-      for (let isDone = false; !isDone && !replica.isClosed && !replica.isAlone && replica.log === log; ) {
+      for (let isDone = false; !isDone && !replica.isClosed && !replica.isSoleReplica && replica.log === log; ) {
         // A read from a stalled disk would block the event loop.
         if (replica.directory.isStalled) {
           yield 0

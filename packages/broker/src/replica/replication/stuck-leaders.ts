@@ -52,7 +52,7 @@ export class StuckLeaders {
     const isFailing = isAppendFailing || replica.directory.isStalled
     if ((!isFailing && inSync.size >= minInSync) || !inSync.electableFollowers.some(isLive)) return null
     // A follower cannot copy past a corrupt batch, so it would never join the ISR and take over.
-    if (replica.isDamaged) return 'its log is corrupt'
+    if (replica.needsRepair) return 'its log is corrupt'
     const live = inSync.followerIds.filter(isLive)
     if (live.length < minInSync) return null
     if (isFailing) return 'it cannot write to its log'

@@ -4,9 +4,9 @@ import {
   CLUSTER_NAME,
   type Decision,
   type Operation,
+  type RequestOrigin,
   type ResourceType,
   type RuleSet,
-  type Subject,
   WILDCARD
 } from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
@@ -32,7 +32,7 @@ const UNKNOWN: Decision = { isAllowed: false, reason: 'no-match', rule: null }
 type Grant = [name: string, operations: readonly string[]]
 
 /** The authorizer's decisions for one caller as plain data, because the registry may run on another broker. */
-export interface RegistryRights {
+export interface RegistryPermissions {
   readonly cluster: readonly string[]
   readonly literals: readonly Grant[]
   /** Sorted by descending prefix length, so the last entry is the empty prefix. */
@@ -40,7 +40,7 @@ export interface RegistryRights {
 }
 
 export interface HttpAccess extends Pick<Access, 'isAllowed' | 'wouldAllow'> {
-  registryRights(): RegistryRights
+  registryRights(): RegistryPermissions
 }
 
 export interface HttpPolicy {
@@ -58,9 +58,9 @@ export interface HttpPolicy {
 export class CallerAccess implements HttpAccess {
   readonly #policy: HttpPolicy
   readonly #session: Session
-  #rights: { readonly version: number; readonly table: RegistryRights } | null = null
+  #rights: { readonly version: number; readonly table: RegistryPermissions } | null = null
 
-  constructor(policy: HttpPolicy, caller: Subject, listener: string) {
+  constructor(policy: HttpPolicy, caller: RequestOrigin, listener: string) {
     this.#policy = policy
     this.#session = { ...caller, listener, connectionId: 0, port: 0, software: null, advertised: { host: '', port: 0 } }
   }
@@ -75,7 +75,7 @@ export class CallerAccess implements HttpAccess {
     return this.#decide(operation, type, name).isAllowed
   }
 
-  registryRights(): RegistryRights {
+  registryRights(): RegistryPermissions {
     const rules = this.#policy.current()?.rules
     const version = rules?.version ?? -1
     if (this.#rights?.version !== version) this.#rights = { version, table: this.#tabulate(rules) }
@@ -83,7 +83,7 @@ export class CallerAccess implements HttpAccess {
   }
 
   /** A subject's literal name or else its longest prefix determines all ACLs that match it. */
-  #tabulate(rules: RuleSet | undefined): RegistryRights {
+  #tabulate(rules: RuleSet | undefined): RegistryPermissions {
     const operationsOn = (type: ResourceType, name: string): readonly string[] =>
       REGISTRY_OPERATIONS.filter(operation => this.wouldAllow(operation, type, name))
     const all = Array.from(rules?.ofType('SUBJECT') ?? [], ({ rule }) => rule)

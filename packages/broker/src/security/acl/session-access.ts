@@ -7,7 +7,7 @@ import type { Session } from '../session.ts'
 const DECISIONS_MAX = 10_000
 
 /** One authorization check and its decision. */
-export interface Judgement {
+export interface AuthorizationResult {
   readonly session: Session
   readonly operation: Operation
   readonly type: ResourceType
@@ -16,7 +16,7 @@ export interface Judgement {
 }
 
 export interface AccessProbe {
-  decided(result: Judgement): void
+  decided(result: AuthorizationResult): void
 }
 
 /** Calls the authorizer once per operation and resource, and caches the decision. */
@@ -24,7 +24,7 @@ export class SessionAccess implements Access {
   readonly #authorizer: Authorizer
   readonly #session: Session
   readonly #probe: AccessProbe
-  readonly #cached = new Map<ResourceType, Map<Operation, Map<string, Judgement>>>()
+  readonly #cached = new Map<ResourceType, Map<Operation, Map<string, AuthorizationResult>>>()
   #count = 0
   #version: number
   #principal: string
@@ -55,7 +55,7 @@ export class SessionAccess implements Access {
     return this.#authorizer.allowsSomewhere(this.#session, operation, type)
   }
 
-  #authorize(operation: Operation, type: ResourceType, name: string): Judgement {
+  #authorize(operation: Operation, type: ResourceType, name: string): AuthorizationResult {
     if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#clearCache()
     const names = this.#namesOf(operation, type)
     const cached = names.get(name)
@@ -71,7 +71,7 @@ export class SessionAccess implements Access {
     return result
   }
 
-  #namesOf(operation: Operation, type: ResourceType): Map<string, Judgement> {
+  #namesOf(operation: Operation, type: ResourceType): Map<string, AuthorizationResult> {
     let operations = this.#cached.get(type)
     if (operations === undefined) this.#cached.set(type, (operations = new Map()))
     let names = operations.get(operation)
@@ -88,7 +88,7 @@ export class SessionAccess implements Access {
 }
 
 /** Returns a function that creates each session's decision cache at its first request. */
-export function accessBy(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
+export function sessionAccessFactory(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
   const sessions = new WeakMap<Session, SessionAccess>()
   return session => {
     let access = sessions.get(session)

@@ -20,9 +20,9 @@ export interface Occurrence {
 
 export interface RepetitionLimits {
   /** The number of distinct events that are logged individually per minute. The rest are only counted. */
-  readonly tellMax: number
+  readonly distinctMax: number
   /** The same limit for the events of one group. */
-  readonly alikeMax: number
+  readonly perGroupMax: number
 }
 
 interface Entry {
@@ -39,7 +39,7 @@ interface Entry {
 
 type Write = (event: string, outcome: string, fields: AuditFields) => void
 
-export class Repetitions {
+export class EventAggregator {
   readonly #write: Write
   readonly #clock: Pick<Clock, 'after'>
   readonly #limits: RepetitionLimits
@@ -57,7 +57,7 @@ export class Repetitions {
     this.#limits = limits
   }
 
-  note(event: string, outcome: string, { common, own, id, user = null }: Occurrence): void {
+  record(event: string, outcome: string, { common, own, id, user = null }: Occurrence): void {
     const group = JSON.stringify([event, outcome, common])
     const detailsText = JSON.stringify(own)
     const isLong = detailsText.length > DETAILS_LENGTH_MAX
@@ -73,7 +73,7 @@ export class Repetitions {
     this.#timer ??= this.#clock.after(PERIOD_MS, () => this.#endPeriod())
     const groupSize = this.#groupSizes.get(group) ?? 0
     const fields = { ...common, ...own, ...id }
-    if (this.#logged.size < this.#limits.tellMax && groupSize < this.#limits.alikeMax) {
+    if (this.#logged.size < this.#limits.distinctMax && groupSize < this.#limits.perGroupMax) {
       const summaryFields = isLong ? { ...common, ...id } : fields
       this.#logged.set(key, { event, outcome, fields: summaryFields, group, repeatCount: 0, isIdle: false })
       this.#groupSizes.set(group, groupSize + 1)
@@ -99,7 +99,7 @@ export class Repetitions {
   }
 
   #count(first: Entry, group: string): void {
-    const fits = this.#counted.has(group) || this.#counted.size < this.#limits.tellMax
+    const fits = this.#counted.has(group) || this.#counted.size < this.#limits.distinctMax
     const key = fits ? group : `${first.event} ${first.outcome}`
     const counted = this.#counted.get(key) ?? (fits ? first : { ...first, fields: {} })
     counted.repeatCount++

@@ -1,5 +1,5 @@
 // The SASL state of one connection, and the requests allowed before, during and after authentication.
-import { type AuthenticatedUser, AuthenticationError, type Conversation, type MechanismName } from './mechanism.ts'
+import { type AuthenticatedUser, AuthenticationError, type MechanismName, type SaslServer } from './mechanism.ts'
 
 const API_VERSIONS = 18
 const HANDSHAKE = 17
@@ -8,7 +8,7 @@ const AUTHENTICATE = 36
 const REQUESTS_MAX = 20
 
 /** The SASL configuration that all connections of a listener share. */
-export interface SaslRules {
+export interface SaslConfig {
   readonly mechanisms: readonly MechanismName[]
   /** Maximum request size before authentication. */
   readonly frameBytesMax: number
@@ -16,13 +16,13 @@ export interface SaslRules {
   reauthMs(mechanism: MechanismName): number
   /** The delay before the response to a failed authentication. */
   readonly failureDelayMs: number
-  begin(mechanism: MechanismName): Conversation
+  begin(mechanism: MechanismName): SaslServer
 }
 
 export interface AuthenticationAttempt {
   readonly tookMs: number
   /** Whether it was a re-authentication (KIP-368). */
-  readonly isAgain: boolean
+  readonly isReauthentication: boolean
 }
 
 /** Reports the result of every authentication. */
@@ -34,10 +34,10 @@ export interface AuthenticationProbe {
 }
 
 export interface AuthenticationOptions {
-  readonly rules: SaslRules
+  readonly rules: SaslConfig
   readonly probe: AuthenticationProbe
   readonly clock: { monotonicMs(): number; wallMs(): number; after(ms: number, run: () => void): unknown }
-  readonly onProved: (principal: string) => void
+  readonly onAuthenticated: (principal: string) => void
 }
 
 export interface AuthenticationResult {
@@ -61,7 +61,7 @@ export class Authentication {
   readonly #options: AuthenticationOptions
   #state: State = 'new'
   #mechanism: MechanismName | null = null
-  #saslServer: Conversation | null = null
+  #saslServer: SaslServer | null = null
   #user: string | null = null
   #expiresAtMs: number | null = null
   #beganMs = 0
@@ -134,13 +134,13 @@ export class Authentication {
       const lifetimeMs = this.#accept(authenticated)
       probe.succeeded(this.#mechanism, authenticated.user, {
         tookMs: clock.monotonicMs() - this.#beganMs,
-        isAgain: hadUser
+        isReauthentication: hadUser
       })
       return { reply, lifetimeMs }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       this.#state = 'failed'
-      probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain: hadUser })
+      probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isReauthentication: hadUser })
       await new Promise<void>(resolve => void clock.after(rules.failureDelayMs, resolve))
       return { reply: null, lifetimeMs: 0 }
     }
@@ -162,7 +162,7 @@ export class Authentication {
     this.#user = user
     this.#state = 'authenticated'
     this.#saslServer = null
-    this.#options.onProved(`User:${user}`)
+    this.#options.onAuthenticated(`User:${user}`)
     return this.#expiresAtMs === null ? 0 : Math.max(1, Math.floor(this.#expiresAtMs - nowMs))
   }
 

@@ -10,7 +10,7 @@ import {
   saltPassword
 } from './scram-credential.ts'
 
-export interface FirstUser {
+export interface InitialUser {
   readonly user: string
   readonly mechanism: ScramMechanism
   readonly credential: ScramCredential
@@ -22,7 +22,7 @@ export interface FirstUser {
  * The ids of the lines that were handled are config records of this broker resource. No client can address it, and
  * releases at protocol version 0 preserve it, so it needs no record type of its own.
  */
-export const SEEDED = '__seeded_users'
+export const SEEDED_USERS_RESOURCE = '__seeded_users'
 
 const LINE = /^(SCRAM-SHA-(?:256|512))\s*=\s*\[((?:\s*\w+=(?:"[^"]*"\s*|[^,"]*)(?:,|(?=\]$)))+)\]$/
 const OPTION = /(\w+)=(?:"([^"]*)"|([^,"]*))/g
@@ -31,9 +31,9 @@ const SALT_BYTES = 18
 const FORMS = `SCRAM-SHA-512=[name=…,password="…"] or [name=…,iterations=…,salt="…",saltedpassword="…"], with ${ITERATIONS_MIN} to ${ITERATIONS_MAX} iterations`
 
 /** Parses one credential per line, skipping empty lines and # comments. Errors never quote the text. */
-export async function firstUsers(text: string): Promise<readonly FirstUser[] | { readonly problem: string }> {
+export async function parseInitialUsers(text: string): Promise<readonly InitialUser[] | { readonly problem: string }> {
   const lines = text.split(/\r\n?|\n/).map(line => line.trim())
-  const users: FirstUser[] = []
+  const users: InitialUser[] = []
   for (const [at, line] of lines.entries()) {
     if (line === '' || line.startsWith('#')) continue
     const user = await parseLine(line)
@@ -43,7 +43,7 @@ export async function firstUsers(text: string): Promise<readonly FirstUser[] | {
   return users
 }
 
-async function parseLine(line: string): Promise<FirstUser | null> {
+async function parseLine(line: string): Promise<InitialUser | null> {
   const [, name, options = ''] = LINE.exec(line) ?? []
   const mechanism = name as ScramMechanism
   const values = new Map([...options.matchAll(OPTION)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]))

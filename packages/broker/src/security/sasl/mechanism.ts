@@ -15,7 +15,7 @@ export interface SaslStep {
 }
 
 /** The server side of one token exchange. `next` throws or rejects with AuthenticationError. */
-export interface Conversation {
+export interface SaslServer {
   next(token: Buffer): SaslStep | Promise<SaslStep>
 }
 

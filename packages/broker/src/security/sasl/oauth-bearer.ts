@@ -1,5 +1,5 @@
 // SASL OAUTHBEARER (RFC 7628): the client presents a token that an identity provider has signed.
-import { type AuthenticatedUser, AuthenticationError, type Conversation, EMPTY_TOKEN } from './mechanism.ts'
+import { type AuthenticatedUser, AuthenticationError, EMPTY_TOKEN, type SaslServer } from './mechanism.ts'
 
 /** Rejects with AuthenticationError. */
 export type VerifyToken = (token: string) => Promise<AuthenticatedUser>
@@ -11,7 +11,7 @@ const HEADER = /^[ny],(?:a=([^,]*))?,$/
 const TOKEN = /^auth=Bearer +([\w.~+/-]+=*)$/i
 
 /** A rejected token gets an error challenge, and the exchange fails on the client's next message (RFC 7628, 3.2.3). */
-export function oauthBearer(verify: VerifyToken): Conversation {
+export function oauthBearer(verify: VerifyToken): SaslServer {
   let failure: AuthenticationError | null = null
   return {
     async next(message) {

@@ -1,13 +1,13 @@
 // SASL PLAIN (RFC 4616): sends the username and password in clear text, so it should be used only with TLS.
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { AuthenticationError, type Conversation, EMPTY_TOKEN, type SaslStep } from './mechanism.ts'
+import { AuthenticationError, EMPTY_TOKEN, type SaslServer, type SaslStep } from './mechanism.ts'
 import { hasPassword, type ScramMechanism } from './scram-credential.ts'
 import type { ScramUsers } from './scram-table.ts'
 
 /** Whether the password is that of the user; null: there is no such user. */
 export type CheckPassword = (user: string, password: string) => Promise<boolean | null>
 
-export function plain(check: CheckPassword): Conversation {
+export function plain(check: CheckPassword): SaslServer {
   return {
     async next(token): Promise<SaslStep> {
       const parts = token.toString('utf8').split('\0')

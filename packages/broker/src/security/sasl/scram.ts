@@ -1,6 +1,6 @@
 // The server's side of SASL SCRAM (RFC 5802, RFC 7677): clients prove that they know a password, and never send it.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import { AuthenticationError, type Conversation, type SaslStep } from './mechanism.ts'
+import { AuthenticationError, type SaslServer, type SaslStep } from './mechanism.ts'
 import {
   digest,
   hashBytes,
@@ -29,7 +29,7 @@ interface ExchangeState {
   readonly authMessagePrefix: string
 }
 
-export function scram(mechanism: ScramMechanism, users: ScramUsers, nonce = newNonce()): Conversation {
+export function scram(mechanism: ScramMechanism, users: ScramUsers, nonce = newNonce()): SaslServer {
   let state: ExchangeState | null = null
   let isComplete = false
   return {

@@ -14,7 +14,7 @@ export interface TokenRules {
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA']
 const TOKEN_LENGTH_MAX = 64 * 1024
 
-export function verifierWith(keys: JWTVerifyGetKey, rules: TokenRules): VerifyToken {
+export function createTokenVerifier(keys: JWTVerifyGetKey, rules: TokenRules): VerifyToken {
   return async token => {
     if (token.length > TOKEN_LENGTH_MAX) throw new AuthenticationError('invalid_token', 'the token is too long')
     try {

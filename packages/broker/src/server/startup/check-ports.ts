@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 import { tryBind } from '../../net/address-checks.ts'
-import { PORT_GIVEN, PORT_WANTED } from '../../rpc/table.ts'
+import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST } from '../../rpc/table.ts'
 import type { SocketError } from './start-failure.ts'
 
 /** Rejects with the system's error for the first port that the broker requires and cannot bind. */
@@ -31,10 +31,10 @@ export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock)
 
 async function requestPortRelease({ code, address = '', port }: SocketError, clock: Clock): Promise<boolean> {
   if (code !== 'EADDRINUSE' || port === undefined) return false
-  const { plainSockets, whoIsAt } = await import('@streambus/raft/network')
+  const { plainSockets, identifyPeer } = await import('@streambus/raft/network')
   const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address
-  const request = whoIsAt(`${host}:${port}`, plainSockets(), PORT_WANTED).then(
-    ({ greeting }) => greeting === PORT_GIVEN,
+  const request = identifyPeer(`${host}:${port}`, plainSockets(), RELEASE_PORT_REQUEST).then(
+    ({ greeting }) => greeting === PORT_RELEASED_RESPONSE,
     () => false
   )
   return Promise.race([

@@ -4,7 +4,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import { markerOf } from '../../controller/quorum/meta-properties.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { isVerified } from '../../replica/log-report.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 
 /**
  * The shutdown must have ended the broker's latest registration: a disk that was restored from an earlier copy has a
@@ -26,7 +26,7 @@ export function isCleanRestart(directories: readonly LogDirectory[], image: Meta
  * The broker epoch for the clean shutdown marker. −1: an eligible replica's log may be shorter than it was. The
  * shutdown checkpoints that log, so the next start could not tell any more.
  */
-export function provenEpoch(partitions: Pick<PartitionSet, 'all'>, image: MetadataImage, nodeId: number): number {
+export function provenEpoch(partitions: Pick<ReplicaManager, 'all'>, image: MetadataImage, nodeId: number): number {
   for (const replica of partitions.all()) {
     const { eligible = [], unverified = [] } = image.topicById(replica.topicId)?.partitions[replica.index] ?? {}
     if (!isVerified(replica) && eligible.includes(nodeId) && !unverified.includes(nodeId)) return -1

@@ -1,14 +1,14 @@
 // Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
 import type { Clock, Disk, Prng } from '@streambus/base'
-import { atMost } from '@streambus/base/scheduling'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
 import { isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import { identityIn, type MetaProperties } from '../../controller/quorum/meta-properties.ts'
-import { knowsItsQuorum } from '../../controller/quorum/metadata-location.ts'
+import { hasQuorumState } from '../../controller/quorum/metadata-location.ts'
 import type { BrokerInfo, Endpoint } from '../../metadata/image.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { LATEST_VERSION } from '../../rpc/table.ts'
@@ -47,7 +47,7 @@ export async function identified(config: Config, options: IdentityOptions): Prom
     if (presumedSelf !== undefined && listener !== null && (own === null || own.joins !== undefined)) {
       return identified({ ...config, cluster: { ...cluster, ...presumedSelf } }, options)
     }
-    if (own === null || !knowsItsQuorum(disk, values['log.dirs'])) return rejoinOrCreate(config, lookup)
+    if (own === null || !hasQuorumState(disk, values['log.dirs'])) return rejoinOrCreate(config, lookup)
     return withIdentity(config, { nodeId, isJoining: false })
   }
   if (own === null || !hasMetadata(disk, values['log.dirs'])) return joinOrCreate(config, lookup)
@@ -183,10 +183,10 @@ async function checkSeedsMatchCluster(
   { seeds, seedSetting, timeoutMs }: SeedCheck,
   { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
 ): Promise<void> {
-  const { whoIsAt } = await import('@streambus/raft/network')
+  const { identifyPeer } = await import('@streambus/raft/network')
   let isWaiting = true
   const check = async (seed: string): Promise<void> => {
-    const { cluster } = await whoIsAt(seed, sockets).catch(() => ({ cluster: '' }))
+    const { cluster } = await identifyPeer(seed, sockets).catch(() => ({ cluster: '' }))
     if (['', clusterId].includes(cluster)) return
     const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
     const mismatch = `log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}`
@@ -195,7 +195,7 @@ async function checkSeedsMatchCluster(
     log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
   }
   // After a rejection `isWaiting` stays true, so that a broker that exits logs no advice to stay.
-  await atMost(clock, timeoutMs, Promise.all(seeds.map(check)))
+  await waitAtMost(clock, timeoutMs, Promise.all(seeds.map(check)))
   isWaiting = false
 }
 

@@ -2,7 +2,7 @@
 import { dynamicLayers } from '../../config/dynamic.ts'
 import { clientAuthWarnings } from '../../config/listener-settings.ts'
 import type { ListenerAddress, Protocol } from '../../config/listeners.ts'
-import type { Door } from '../../net/acceptor.ts'
+import type { Acceptor } from '../../net/acceptor.ts'
 import { CertificateReloader, type CertificateReloaderOptions } from '../../net/certificate-reloader.ts'
 import type { Authenticate } from '../../net/listener-sasl.ts'
 import { bindAuthentication, bindScramUsers, bindTls, jwksFailureLines } from '../../observability/metrics/security.ts'
@@ -56,8 +56,8 @@ export class ListenerSecurity {
   }
 
   /** Null: the listener does not use TLS. */
-  acceptorOf(listener: string): Door | null {
-    return this.#certificates.get(listener)?.door ?? null
+  acceptorOf(listener: string): Acceptor | null {
+    return this.#certificates.get(listener)?.acceptor ?? null
   }
 
   /** Applies changed TLS settings and files. */

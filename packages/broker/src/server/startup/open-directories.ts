@@ -1,30 +1,34 @@
 // Opens and locks the broker's log directories. The broker starts without a failed one if the others suffice.
 import { resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
-import { isShortage, LogDirectory } from '@streambus/storage-log'
+import { isResourceExhausted, LogDirectory } from '@streambus/storage-log'
 import type { ClusterConfig } from '../../config/cluster-settings.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import {
   claimDirectories,
-  noteJournal,
   readMetaProperties,
-  requireData
+  requireData,
+  setJournalFlag
 } from '../../controller/quorum/meta-properties.ts'
 import {
   holdsMetadata,
-  type MetadataHome,
-  metadataHome,
-  refuseKafkaData,
-  repairLostVote
+  locateMetadata,
+  type MetadataLocation,
+  repairLostVote,
+  throwIfKafkaData
 } from '../../controller/quorum/metadata-location.ts'
-import { clusterCreatedMs, recordClusterCreation, refuseSecondCluster } from '../../controller/quorum/second-cluster.ts'
+import {
+  clusterCreatedMs,
+  recordClusterCreation,
+  throwIfSecondCluster
+} from '../../controller/quorum/second-cluster.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { MountCheck } from '../../replica/log-dirs/mount-check.ts'
 
 /** The broker's log directories, locked and verified to belong to it. */
 export interface ClaimedDirectories {
-  readonly home: MetadataHome
+  readonly home: MetadataLocation
   readonly clusterId: string
   /** The id of each log directory, by path. */
   readonly directoryIds: ReadonlyMap<string, string>
@@ -76,9 +80,9 @@ interface ClaimOptions {
 
 /** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
 export function checkLogDirs(disk: Disk, values: ConfigValues): void {
-  refuseKafkaData(disk, values['log.dirs'])
+  throwIfKafkaData(disk, values['log.dirs'])
   checkNotDecommissioned(disk, values['log.dirs'])
-  refuseSecondCluster(disk, values['log.dirs'])
+  throwIfSecondCluster(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
 }
 
@@ -92,7 +96,7 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
     idIn: path => readMetaProperties(disk, path)?.directoryId ?? null
   })
   const failedDirectories = openDirectories(disk, values['log.dirs'], opened, mounts)
-  const home = metadataHome(disk, opened, cluster.isJoining)
+  const home = locateMetadata(disk, opened, cluster.isJoining)
   const directories = opened.map(({ path }) => path)
   const {
     clusterId,
@@ -109,8 +113,8 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   })
   mounts.record(directoryIds)
   for (const directory of opened) {
-    directory.onJournal(exists => void noteJournal(disk, directory.path, exists))
-    const isMissing = !directory.hadJournal && noteJournal(disk, directory.path, false)
+    directory.onJournal(exists => void setJournalFlag(disk, directory.path, exists))
+    const isMissing = !directory.hadJournal && setJournalFlag(disk, directory.path, false)
     if (!isMissing || directory.cleanStart) continue
     const message =
       'the journal of a log directory is missing. If it was copied without the files whose names begin with a dot, the ' +
@@ -213,6 +217,6 @@ function checkWritable(disk: Disk, path: string): void {
       file.close()
     }
   } catch (error) {
-    if (!(error instanceof DiskError) || !isShortage(error)) throw error
+    if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
   }
 }

@@ -6,7 +6,7 @@ import { resolveListener } from '../../config/listener-settings.ts'
 import { type Address, addressText, isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { unreachableBecause } from '../../net/address-checks.ts'
+import { connectionProblem } from '../../net/address-checks.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { listenText } from './identity.ts'
 
@@ -99,7 +99,7 @@ export async function warnOfUnreachable(
 ): Promise<void> {
   for (const { name, listener, hasAdvertisedHost } of listeners) {
     if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue
-    const why = await unreachableBecause(listener.advertised, clock)
+    const why = await connectionProblem(listener.advertised, clock)
     if (why === null || !isRunning()) continue
     const address = addressText(listener.advertised)
     const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${why}): clients will connect and then fail; set advertised.listeners to an address they can reach`

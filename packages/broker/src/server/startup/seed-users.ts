@@ -2,7 +2,7 @@
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import { type FirstUser, firstUsers, SEEDED } from '../../security/sasl/first-users.ts'
+import { type InitialUser, parseInitialUsers, SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
 import type { BrokerContext } from '../wiring/context.ts'
 
 /** Rejects with a message for the operator. */
@@ -15,14 +15,15 @@ export async function seedUsers({
   const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
   const { image } = controller
   // The file holds secrets, so an operator may remove it once it has been applied.
-  const wasApplied = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED).size > 0
+  const wasApplied = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED_USERS_RESOURCE).size > 0
   const hasFile = path !== '' && !(wasApplied && disk.sizeOf(path) === null)
   const source = hasFile ? `scram.users.file ${path}` : 'KAFKA_CLIENT_USERS'
-  const users = await firstUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
+  const users = await parseInitialUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
   if ('problem' in users) throw new Error(`${source}: ${users.problem}`)
-  const pending = (): readonly FirstUser[] => users.filter(({ id }) => !image.configsOf('broker', SEEDED).has(id))
+  const pending = (): readonly InitialUser[] =>
+    users.filter(({ id }) => !image.configsOf('broker', SEEDED_USERS_RESOURCE).has(id))
   if (pending().length === 0) return
-  const skipped = await controller.execute<readonly FirstUser[] | string>(
+  const skipped = await controller.execute<readonly InitialUser[] | string>(
     'alter_scram_users',
     () => {
       const lines = pending()
@@ -33,7 +34,13 @@ export async function seedUsers({
           ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })
         ),
         ...lines.map(
-          ({ id }): MetadataRecord => ({ type: 'config', resource: 'broker', name: SEEDED, key: id, value: '' })
+          ({ id }): MetadataRecord => ({
+            type: 'config',
+            resource: 'broker',
+            name: SEEDED_USERS_RESOURCE,
+            key: id,
+            value: ''
+          })
         )
       ]
       return { records, respond: () => lines.filter(line => !added.includes(line)) }

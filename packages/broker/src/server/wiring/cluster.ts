@@ -14,7 +14,7 @@ import { removedVoters } from '../../controller/quorum/lost-voters.ts'
 import { ignoresCase } from '../../controller/quorum/meta-properties.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../controller/quorum/metadata-store.ts'
-import type { MetadataDecider } from '../../controller/quorum/metadata-stream.ts'
+import type { LeaderChangeListener } from '../../controller/quorum/metadata-stream.ts'
 import { RecentlyUnfencedBrokers } from '../../controller/recently-unfenced.ts'
 import { internalTopics, topicDefaults } from '../../controller/topic-defaults.ts'
 import type { TopicImage } from '../../metadata/image.ts'
@@ -55,7 +55,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
     sockets: context.testHooks?.sockets(sockets) ?? sockets,
     readInto,
     listen,
-    isPreset: listener.isPreset,
+    isDefaultPort: listener.isPreset,
     // Port 0 stands for the bound port.
     advertised: advertised ?? (listen.startsWith(':') ? `${machineAddress()}:0` : undefined),
     directoryId: directoryIds.get(home.logDirectory) ?? '',
@@ -133,7 +133,7 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
       })
     })
   })
-  const decider: MetadataDecider = {
+  const decider: LeaderChangeListener = {
     onLeading() {
       queue.onLeading()
       peers.onControllerActive()

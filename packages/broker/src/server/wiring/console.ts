@@ -1,6 +1,6 @@
 // Connects the web console to the running broker.
 import type { Clock } from '@streambus/base'
-import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
+import type { ConsoleApi, ConsoleResponse, ConsoleSources, Totals } from '@streambus/console'
 import type { History } from '@streambus/console/history'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
@@ -77,7 +77,7 @@ export class WebConsole {
     }
   }
 
-  async page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
+  async page(acceptEncoding: string | undefined): Promise<ConsoleResponse> {
     return (await this.#load()).page(acceptEncoding)
   }
 

@@ -9,7 +9,7 @@ import type { LocalView } from '../../cluster-view/local-view.ts'
 import type { ViewServices } from '../../cluster-view/view-services.ts'
 import type { Config } from '../../config/load.ts'
 import type { ConfigValues } from '../../config/schema.ts'
-import type { Answer, AnyHandler, RequestContext } from '../../handlers/handler.ts'
+import type { AnyHandler, HandlerResponse, RequestContext } from '../../handlers/handler.ts'
 import type { DiskProbe } from '../../http/disk-probe.ts'
 import type { Health } from '../../http/health.ts'
 import type { HistoryBackend } from '../../http/history/history-store.ts'
@@ -140,7 +140,7 @@ export type HookContext = RequestContext & Pick<PipelineContext, 'exchange' | 't
 
 export interface HookedHandler {
   readonly api: AnyHandler['api']
-  handle(request: object, context: HookContext): Answer<object> | Promise<Answer<object>>
+  handle(request: object, context: HookContext): HandlerResponse<object> | Promise<HandlerResponse<object>>
 }
 
 /** Where the testkit injects faults. Only code that constructs a Broker can pass hooks; no setting or request can. */

@@ -83,17 +83,17 @@ const CHECKS_MS = 5_000
 interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'> {
   readonly view: BrokerView
   /** Undefined until the broker has opened its log directories. */
-  readonly others: () => Pick<OtherBrokers, 'ask'> | undefined
+  readonly others: () => Pick<OtherBrokers, 'call'> | undefined
   readonly hasShareGroups: () => boolean
 }
 
 /** Creates the view of the whole cluster, and the services through which other brokers see this one. */
 export function createClusterView(options: ClusterViewOptions): Pick<BrokerContext, 'cluster' | 'viewServices'> {
   const { view, clock, health, metrics, others } = options
-  const checks = new SharedResult({ clock, youngMs: CHECKS_MS, compute: async () => (await health.run()).checks })
+  const checks = new SharedResult({ clock, ttlMs: CHECKS_MS, compute: async () => (await health.run()).checks })
   const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
-  const ask: OtherBrokers['ask'] = (...call) => (others() ?? NO_OTHER_BROKERS).ask(...call)
-  return { cluster: new GatheringView({ ...options, local, others: { ask } }), viewServices: local }
+  const ask: OtherBrokers['call'] = (...call) => (others() ?? NO_OTHER_BROKERS).call(...call)
+  return { cluster: new GatheringView({ ...options, local, others: { call: ask } }), viewServices: local }
 }
 
 /** Null: nothing is stored. `options.disk` is the disk as the caller gave it, before it is wrapped for metrics. */

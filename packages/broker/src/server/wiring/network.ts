@@ -8,22 +8,22 @@ import { logDirViews } from '../../handlers/log-dir-views.ts'
 import { HandlerRegistry } from '../../handlers/registry.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { givenDoor } from '../../net/acceptor.ts'
+import { handoffAcceptor } from '../../net/acceptor.ts'
 import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
 import { Listener } from '../../net/listener.ts'
 import { MemoryBudget } from '../../net/memory-budget.ts'
-import type { Execute } from '../../net/pipeline/exchange.ts'
+import type { ExecuteRequest } from '../../net/pipeline/exchange.ts'
 import { Pipeline } from '../../net/pipeline/pipeline.ts'
 import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
 import { tlsChangeProblem } from '../../net/tls-change-check.ts'
-import { Turns } from '../../net/turns.ts'
+import { ConnectionScheduler } from '../../net/turns.ts'
 import { bindConnectionLines } from '../../observability/logs/clients.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
 import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
 import { nearestReplica } from '../../replica/follower-reader.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
-import { accessBy } from '../../security/acl/session-access.ts'
+import { sessionAccessFactory } from '../../security/acl/session-access.ts'
 import { Quotas } from '../../security/quota/quotas.ts'
 import type { Session } from '../../security/session.ts'
 import type { ListenerSecurity } from '../startup/listener-security.ts'
@@ -32,7 +32,7 @@ import type { BrokerContext, TestHooks } from './context.ts'
 import type { Running } from './running.ts'
 
 interface ListenersOptions extends BrokerContext {
-  readonly execute: Execute
+  readonly execute: ExecuteRequest
   readonly security: ListenerSecurity
   /** The inter-broker address, or empty. The last listener serves the followers that connect there. */
   readonly clusterAddress: string
@@ -57,8 +57,8 @@ export function connectionsOf(listeners: readonly BrokerListener[]): Connections
     restrictTo(brokerIds) {
       for (const { listener } of listeners) listener.restrictTo(brokerIds)
     },
-    dismiss() {
-      for (const { name, listener } of listeners) if (name !== CLUSTER) listener.dismiss()
+    disconnectClients() {
+      for (const { name, listener } of listeners) if (name !== CLUSTER) listener.closeConnections()
     }
   }
 }
@@ -69,13 +69,14 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
   const clusterAddress = parseAddress(context.clusterAddress)
   const { values } = config
   const budget = new MemoryBudget(values['queued.max.request.bytes'])
-  const answerBudget = new ResponseMemoryLimit(values['output.bytes.max'])
-  const turns = new Turns(clock)
+  const responseMemory = new ResponseMemoryLimit(values['output.bytes.max'])
+  const turns = new ConnectionScheduler(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
-  const configured = config.listeners.map(listener => ({ ...listener, door: security.acceptorOf(listener.name) }))
-  const interBroker = clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, door: givenDoor }]
-  return [...configured, ...interBroker].map(({ name, host, port, door }, index) => {
+  const configured = config.listeners.map(listener => ({ ...listener, acceptor: security.acceptorOf(listener.name) }))
+  const interBroker =
+    clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, acceptor: handoffAcceptor }]
+  return [...configured, ...interBroker].map(({ name, host, port, acceptor }, index) => {
     const authenticate = port === null ? null : security.authenticateOf(name)
     if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
     const lines = bindConnectionLines(name, log.named('net'), repeated)
@@ -92,7 +93,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
         inFlightMax: values['queued.max.requests'],
         idleMs: values['connections.max.idle.ms'],
         frameStallMs: values['request.stall.ms'],
-        entryMs: values['authentication.timeout.ms']
+        authenticationTimeoutMs: values['authentication.timeout.ms']
       },
       execute,
       probe: instruments.connections(name, port === null),
@@ -100,20 +101,20 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
       requestClock: instruments.requestClock,
       pool,
       budget,
-      answerBudget,
+      responseMemory,
       turns,
-      door,
+      acceptor,
       authenticate,
       log: audit?.withConnectionAudit(lines) ?? lines
     })
-    const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : door !== null
+    const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : acceptor !== null
     const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
     return { name, listener, connectionsMax, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
   })
 }
 
 export interface RequestPipeline {
-  readonly execute: Execute
+  readonly execute: ExecuteRequest
   readonly close: RequestWatch['close']
 }
 
@@ -209,6 +210,6 @@ function createAccess(context: BrokerContext, image: MetadataImage): ((session: 
   for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
   if (authorizer === null) return null
-  const accessOf = accessBy(authorizer, accessProbe({ ...context, log, image }))
+  const accessOf = sessionAccessFactory(authorizer, accessProbe({ ...context, log, image }))
   return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
 }

@@ -16,11 +16,11 @@ import type { TopicImage } from '../../metadata/image.ts'
 import type { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import type { DataAccess } from '../../partition-access/cluster-access.ts'
 import type { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
-import type { ParkedFetches } from '../../replica/fetch-watchers.ts'
+import type { DelayedFetches } from '../../replica/fetch-watchers.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import type { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
 import type { LogMaintenance } from '../../replica/log-maintenance.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ReplicaMover } from '../../replica/replica-mover.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { RemoteReader } from '../../tiered/remote-reader.ts'
@@ -31,11 +31,11 @@ export interface Running extends MetadataParts {
   readonly directories: readonly LogDirectory[]
   readonly configs: ConfigCatalogue
   readonly logChecks: LogChecks
-  readonly partitions: PartitionSet
+  readonly partitions: ReplicaManager
   readonly mover: ReplicaMover
   readonly diskWatch: DiskWatch
   readonly maintenance: LogMaintenance
-  readonly parked: ParkedFetches
+  readonly parked: DelayedFetches
   readonly fetchSessions: FetchSessions
   /** For Kafka requests that originate in this process. */
   readonly connector: LocalConnector

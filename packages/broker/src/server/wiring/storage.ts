@@ -19,12 +19,12 @@ import { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
 import { spareBytesIn } from '../../replica/log-dirs/space-watch.ts'
 import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenance.ts'
-import { PartitionSet, type PartitionSetOptions } from '../../replica/replica-manager.ts'
+import { ReplicaManager, type ReplicaManagerOptions } from '../../replica/replica-manager.ts'
 import { ReplicaMover } from '../../replica/replica-mover.ts'
 import { RetentionClock, readTrustedTime } from '../../replica/retention-clock.ts'
 import type { ContextWith, StorageContext } from './context.ts'
 
-export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () => PartitionSet): DiskWatch {
+export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () => ReplicaManager): DiskWatch {
   const { disk, clock, log, metrics, repeated, directories, claimed, quorum, diskProbe } = context
   const paths = directories.map(({ path }) => path)
   return new DiskWatch({
@@ -53,11 +53,11 @@ export function createLogChecks(context: StorageContext, probe: LogProbe): LogCh
 
 export function createPartitions(
   context: ContextWith<'peers' | 'diskWatch' | 'logChecks' | 'settingsOf'> &
-    Required<Pick<PartitionSetOptions, 'logProbe' | 'onDeletable' | 'remoteTier'>>
-): PartitionSet {
+    Required<Pick<ReplicaManagerOptions, 'logProbe' | 'onDeletable' | 'remoteTier'>>
+): ReplicaManager {
   const { config, disk, prng, log, onFatal, openFiles, directories, logProbe, settingsOf, onDeletable } = context
   const { claimed, peers, diskWatch, logChecks } = context
-  return new PartitionSet({
+  return new ReplicaManager({
     disk,
     syncsLater: true,
     clock: peers.logClock,
@@ -112,10 +112,10 @@ function openRetentionClock(context: MaintenanceContext): RetentionClock {
   const paths = directories.map(({ path }) => path)
   return new RetentionClock({
     clock,
-    agreedMs: peers.agedMs,
+    agreedMs: peers.retentionTimeMs,
     limits: () => ({
       jumpMs: settings()['log.retention.clock.jump.ms'],
-      patienceMs: settings()['log.retention.clock.patience.ms']
+      confirmMs: settings()['log.retention.clock.patience.ms']
     }),
     lastTrustedMs: readTrustedTime(disk, paths),
     probe: bindRetentionClock(metrics, log.named('retention'))

@@ -10,11 +10,11 @@ import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
 import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
-import { ParkedFetches } from '../../replica/fetch-watchers.ts'
+import { DelayedFetches } from '../../replica/fetch-watchers.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../../replica/log-dirs/space-watch.ts'
 import type { LogMaintenance } from '../../replica/log-maintenance.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
 import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
@@ -43,14 +43,14 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     placement: () => partitions.placement(),
-    spaceProblem: () => diskWatch.fullFor(quorum.directory) ?? freeSpaceProblem(disk, directories),
+    spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
   const { quorum, controller, settingsOf } = metadata
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
   const diskWatch: DiskWatch = createDiskWatch({ ...context, quorum }, () => partitions)
   const logChecks = createLogChecks(context, logProbe)
-  const partitions: PartitionSet = createPartitions({
+  const partitions: ReplicaManager = createPartitions({
     ...context,
     peers,
     logProbe,
@@ -81,7 +81,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     ...storage,
     configs,
     mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
-    parked: new ParkedFetches(),
+    parked: new DelayedFetches(),
     fetchSessions: createFetchSessions(context),
     connector: new LocalConnector(),
     coordinators,

@@ -1,11 +1,11 @@
 // Serves the active controller's RPCs for a cut, which is a consistent point of the continuous backup: pauses
 // transaction commits, reads and pins the end offsets of partitions, and uploads their records in packs (objects).
 import type { Clock } from '@streambus/base'
-import { atMost, slicedResult } from '@streambus/base/scheduling'
+import { slicedResult, waitAtMost } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
 import type { HoldKind } from '../../coordinator/transaction/commit-hold.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Stores } from '../stores.ts'
@@ -53,7 +53,7 @@ export interface PartitionEnd {
 export interface BackupSourceOptions {
   readonly clock: Clock
   readonly stores: Pick<Stores, 'own'>
-  readonly partitions: Pick<PartitionSet, 'leaderById' | 'nameOf'>
+  readonly partitions: Pick<ReplicaManager, 'leaderById' | 'nameOf'>
   readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards' | 'markers'>
 }
 
@@ -99,7 +99,7 @@ export class BackupSource implements BackupRpcs {
   /** Resolves with the result of an upload round, or with null if the round is still running. */
   readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
     if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
-    return (await atMost(this.#options.clock, POLL_MS, this.#packing.result)) ?? null
+    return (await waitAtMost(this.#options.clock, POLL_MS, this.#packing.result)) ?? null
   }
 
   async #pack(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {
@@ -129,8 +129,9 @@ export class BackupSource implements BackupRpcs {
     const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
     const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
     if (typeof leadership === 'string') return `is not served by its leader (${leadership})`
-    const { replica, isEndKnown, inSyncCount, minInSync } = leadership
-    if (!isEndKnown && inSyncCount >= minInSync) return 'has a new leader whose high watermark has not caught up'
+    const { replica, isHighWatermarkCurrent, inSyncCount, minInSync } = leadership
+    if (!isHighWatermarkCurrent && inSyncCount >= minInSync)
+      return 'has a new leader whose high watermark has not caught up'
     const { log } = replica
     try {
       // The hold keeps these producers from opening another transaction, so an open one is the committed one.
@@ -140,7 +141,8 @@ export class BackupSource implements BackupRpcs {
       return {
         clientStartOffset: replica.clientLogStart,
         startOffset: replica.sharedLogStart,
-        endOffset: isEndKnown && committingProducerIds.length === 0 ? replica.highWatermark : log.logEndOffset,
+        endOffset:
+          isHighWatermarkCurrent && committingProducerIds.length === 0 ? replica.highWatermark : log.logEndOffset,
         committedOffset: replica.highWatermark,
         lastEpochEndOffset: log.endOffsetForEpoch(lastEpoch).endOffset,
         purgedOffset,

@@ -30,7 +30,7 @@ export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<Cutte
   readonly prng: Prng
   readonly settings: () => ConfigValues
   readonly probe: RemoteProbe
-  readonly peers: Pick<OtherBrokers, 'ask'> & { readonly clock: Clock }
+  readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
   readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
   readonly controller: Pick<Commands, 'image' | 'execute'>
   readonly isActiveController: () => boolean
@@ -161,7 +161,7 @@ export class ContinuousBackup {
     try {
       if (this.#sleeper.isStopped) throw new Error('the active controller is stopping')
       const local = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
-      return await (brokerId === nodeId ? local(...args) : peers.ask(brokerId, name, args))
+      return await (brokerId === nodeId ? local(...args) : peers.call(brokerId, name, args))
     } catch (cause) {
       const isUnserved = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
       const remedy = isUnserved ? '. Set remote.storage.url on every broker' : ''

@@ -2,7 +2,7 @@
 // logs are pinned meanwhile, which protects the ranges from retention and compaction.
 import { crc32 } from 'node:zlib'
 import type { Clock } from '@streambus/base'
-import { turnKeeper } from '@streambus/base/scheduling'
+import { timeSlicer } from '@streambus/base/scheduling'
 import {
   computeCrc,
   MAGIC,
@@ -17,7 +17,7 @@ import { fillerFor, isUnreadable, LogCorrupt } from '@streambus/storage-log'
 import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import { reconcileEpochs } from '../../replica/batch-epochs.ts'
 import { deletionRemedy, type Replica } from '../../replica/replica.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { Pin } from './pin.ts'
 
 /** A pack ends with the read that reaches this size. */
@@ -46,7 +46,7 @@ export interface PackedRange {
 
 export interface PackOptions {
   readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly partitions: Pick<ReplicaManager, 'leaderById'>
   readonly store: ObjectStore
   readonly attemptId: string
   readonly keys: readonly string[]
@@ -62,7 +62,7 @@ interface Pack {
 
 /** Resolves when the packs are stored. Each is uploaded while the next one is read. Rejects with StoreError. */
 export async function writePacks(options: PackOptions, ranges: readonly PackRange[]): Promise<PackedRange[]> {
-  const pause = turnKeeper(options.clock, SLICE_MS)
+  const pause = timeSlicer(options.clock, SLICE_MS)
   const results: PackedRange[] = []
   const uploads: Promise<void>[] = []
   const errors: unknown[] = []
@@ -192,8 +192,10 @@ function segmentEndAt({ log }: Replica, offset: number): number {
 
 /** Starts the repair from another replica, if there is one. */
 function corruptBatch(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
-  const remedy = replica.isAlone ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}` : ''
+  const remedy = replica.isSoleReplica
+    ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}`
+    : ''
   const error = new CorruptBatch(`the batch at offset ${baseOffset} has ${problem}${remedy}`)
-  if (!replica.isAlone) replica.damaged(error, endOffset)
+  if (!replica.isSoleReplica) replica.markCorrupt(error, endOffset)
   return error
 }

@@ -1,7 +1,7 @@
 // Runs the cut protocol on the active controller, with inter-broker RPCs: reads all end offsets and the metadata.
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
-import { atMost } from '@streambus/base/scheduling'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
@@ -47,7 +47,7 @@ export async function checkLeaders({ image, clock, call }: ControllerTerm): Prom
   const leaders = new Set(partitionsOf(image).map(({ leaderId }) => leaderId))
   await allSettled(
     Array.from(leaders, async leader => {
-      if ((await atMost(clock, PING_MS, call(leader, 'pinEnds', '', []))) === undefined)
+      if ((await waitAtMost(clock, PING_MS, call(leader, 'pinEnds', '', []))) === undefined)
         throw new Error(`broker ${leader} does not respond within ${PING_MS} ms`)
     })
   )
@@ -84,7 +84,7 @@ function cutRequests(
     },
     release,
     abandon: brokerIds => void release(brokerIds).catch(() => {}),
-    withDeadline: async requests => (await atMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(expired),
+    withDeadline: async requests => (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(expired),
     async readEnds(partitions) {
       // A step that runs after the deadline would replace the pins of the next attempt.
       if (isReleased) throw expired

@@ -41,7 +41,7 @@ type Event = keyof typeof STATES | keyof typeof REGISTRATIONS
 
 interface Setup extends Cluster {
   readonly event: Event
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
 }
 
 interface Case extends Transition, Setup {
@@ -81,11 +81,11 @@ function* cases(): Generator<Case> {
     available: subsets(REPLICAS),
     minInSync: MIN_ISRS,
     comparesLogs: BOOLEANS,
-    mayForget: BOOLEANS
+    mayLoseUnflushed: BOOLEANS
   })) {
     const image = imageOf(setup)
     const partitions = (): readonly PartitionImage[] => image.topicById('t')?.partitions ?? []
-    const rules: ElectionRules = () => ({ minInSync: setup.minInSync, mayForget: setup.mayForget })
+    const rules: ElectionRules = () => ({ minInSync: setup.minInSync, mayLoseUnflushed: setup.mayLoseUnflushed })
     const earlier = partitions()
     image.applyAll(
       isRegistration(setup.event)
@@ -147,7 +147,7 @@ describe('applyBrokerRegistrationChange and registerBroker', () => {
       }
     },
     'without log comparison, a replica that crashed with flush.policy=os stays complete only as the last one': {
-      when: each => hasCrashed(each) && each.mayForget && !each.comparesLogs,
+      when: each => hasCrashed(each) && each.mayLoseUnflushed && !each.comparesLogs,
       holds: each => complete(each.after).includes(NODE) === (othersComplete(each).length === 0)
     },
     'a replica whose disk was replaced stays complete only as the last one, and then keeps its directory id': {

@@ -27,16 +27,16 @@ interface Survivor extends ModelLog {
 interface Mode {
   /** After a graceful shutdown a good disk is verified and the high watermark is current; after a crash, neither. */
   readonly isGraceful: boolean
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
   /** The leader that has yielded. */
   readonly avoided?: number
 }
 
 const MODES: readonly Mode[] = [
-  { isGraceful: false, mayForget: false, isUncleanAllowed: false },
-  { isGraceful: true, mayForget: false, isUncleanAllowed: false },
-  { isGraceful: false, mayForget: true, isUncleanAllowed: true }
+  { isGraceful: false, mayLoseUnflushed: false, isUncleanAllowed: false },
+  { isGraceful: true, mayLoseUnflushed: false, isUncleanAllowed: false },
+  { isGraceful: false, mayLoseUnflushed: true, isUncleanAllowed: true }
 ]
 
 interface Case extends Transition {
@@ -120,9 +120,15 @@ function* elections(history: History, responding: readonly number[], modes: read
     const before = partitionOf(replicas, history)
     const responders = replicas.filter((_, at) => responding.includes(at))
     for (const mode of modes) {
-      const { mayForget, isUncleanAllowed, avoided } = mode
+      const { mayLoseUnflushed, isUncleanAllowed, avoided } = mode
       const reports = new Map(responders.map(replica => [replica.nodeId, reportOf(replica, committed, mode)]))
-      const after = electByLogs(before, { reports, isRemoved: () => false, mayForget, isUncleanAllowed, avoided })
+      const after = electByLogs(before, {
+        reports,
+        isRemoved: () => false,
+        mayLoseUnflushed,
+        isUncleanAllowed,
+        avoided
+      })
       yield { committed, replicas, mode, responders, before, after, winner: replicas[after.leader - 1] }
     }
   }
@@ -188,7 +194,7 @@ describe('electByLogs', () => {
       holds: ({ mode }) => mode.isUncleanAllowed
     },
     'if only an ineligible replica has all committed records, a clean winner has them too': {
-      when: each => isCleanWithIneligibleCopy(each) && !each.mode.mayForget,
+      when: each => isCleanWithIneligibleCopy(each) && !each.mode.mayLoseUnflushed,
       holds: keepsCommitted
     },
     'without a write since an unclean election, a whole copy wins against the only eligible log if that is short': {
@@ -200,11 +206,11 @@ describe('electByLogs', () => {
       holds: keepsCommitted
     },
     'with flush.policy=os too, one crashed replica is not elected cleanly by itself': {
-      when: each => each.mode.mayForget && each.responders.length === 1,
+      when: each => each.mode.mayLoseUnflushed && each.responders.length === 1,
       holds: each => !isClean(each)
     },
     'one crashed replica is not elected by itself': {
-      when: ({ mode, responders }) => !mode.mayForget && !mode.isGraceful && responders.length === 1,
+      when: ({ mode, responders }) => !mode.mayLoseUnflushed && !mode.isGraceful && responders.length === 1,
       holds: each => !isElected(each)
     },
     'an empty log from before an unclean election does not win against an eligible replica with records': {
@@ -235,7 +241,7 @@ describe('electByLogs', () => {
       holds: isClean
     },
     'two eligible replicas suffice if their logs can be opened': {
-      when: ({ mode, responders }) => !mode.mayForget && eligibleAmong(responders).filter(isOnline).length >= 2,
+      when: ({ mode, responders }) => !mode.mayLoseUnflushed && eligibleAmong(responders).filter(isOnline).length >= 2,
       holds: isClean
     },
     'after a crash, an eligible log that cannot be opened does not vouch for the other one': {
@@ -244,7 +250,7 @@ describe('electByLogs', () => {
       holds: each => !isClean(each)
     },
     'after a crash with flush.policy=os, a clean election waits for every eligible replica': {
-      when: each => each.mode.mayForget && isClean(each),
+      when: each => each.mode.mayLoseUnflushed && isClean(each),
       holds: ({ replicas, responders }) => eligibleAmong(responders).length === eligibleAmong(replicas).length
     },
     'all replicas suffice if an eligible one is readable, and none is offline': {
@@ -283,7 +289,7 @@ describe('electByLogs', () => {
 
 describe('electByLogs after a leader has yielded', () => {
   // The brokers keep running, so their reports are those of a graceful shutdown.
-  const mode = { isGraceful: true, mayForget: false, isUncleanAllowed: false, avoided: 1 }
+  const mode = { isGraceful: true, mayLoseUnflushed: false, isUncleanAllowed: false, avoided: 1 }
   const successorsOf = ({ responders }: Case): Survivor[] =>
     responders.filter(each => isGoodAndEligible(each) && each.nodeId !== mode.avoided)
   testAll<Case>(() => cases([mode]), {

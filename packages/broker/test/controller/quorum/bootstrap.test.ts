@@ -1,8 +1,8 @@
-import type { Welcome } from '@streambus/raft/network'
+import type { HandshakeResponse } from '@streambus/raft/network'
 import { expect, test } from 'vitest'
 import { BOOTSTRAP_REQUEST, decodeBallot, encodeBallot, tally } from '../../../src/controller/quorum/bootstrap.ts'
 
-const newBroker = (id: string, greeting: string): Welcome => {
+const newBroker = (id: string, greeting: string): HandshakeResponse => {
   return { id, cluster: '', incarnation: id, isNew: true, refusal: null, greeting }
 }
 

@@ -3,8 +3,8 @@ import { MemoryDisk } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import {
   claimDirectories,
-  noteJournal,
   readMetaProperties,
+  setJournalFlag,
   writeMetaProperties
 } from '../../../src/controller/quorum/meta-properties.ts'
 
@@ -81,9 +81,9 @@ test('a directory with a journal is marked against older releases until a clean 
   disk.makeDirectory('/a')
   writeMetaProperties(disk, '/a', { clusterId: 'c', nodeId: 1, directoryId: 'd' })
   const line = () => readWhole(disk, '/a/meta.properties').toString().split('\n')[0]
-  noteJournal(disk, '/a', true)
+  setJournalFlag(disk, '/a', true)
   expect([line(), readMetaProperties(disk, '/a')?.nodeId]).toEqual(['version=2', 1])
-  noteJournal(disk, '/a', false)
+  setJournalFlag(disk, '/a', false)
   expect(line()).toBe('version=1')
 })
 

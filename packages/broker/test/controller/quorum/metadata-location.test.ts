@@ -7,7 +7,7 @@ import {
   readMetaProperties,
   writeMetaProperties
 } from '../../../src/controller/quorum/meta-properties.ts'
-import { metadataHome, refuseKafkaData } from '../../../src/controller/quorum/metadata-location.ts'
+import { locateMetadata, throwIfKafkaData } from '../../../src/controller/quorum/metadata-location.ts'
 
 function directories(disk: MemoryDisk, ...paths: string[]): LogDirectory[] {
   return paths.map(path => LogDirectory.open(disk, path))
@@ -15,18 +15,18 @@ function directories(disk: MemoryDisk, ...paths: string[]): LogDirectory[] {
 
 test('a new broker keeps its metadata in the first directory', () => {
   const disk = new MemoryDisk()
-  expect(metadataHome(disk, directories(disk, '/a', '/b')).directory).toBe('/a/__cluster_metadata')
+  expect(locateMetadata(disk, directories(disk, '/a', '/b')).directory).toBe('/a/__cluster_metadata')
 })
 
 test('metadata is found in any entry of log.dirs', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/old/__cluster_metadata')
   disk.makeDirectory('/older/__cluster_metadata-0')
-  expect(metadataHome(disk, directories(disk, '/new', '/old'))).toMatchObject({
+  expect(locateMetadata(disk, directories(disk, '/new', '/old'))).toMatchObject({
     directory: '/old/__cluster_metadata',
     former: null
   })
-  expect(metadataHome(disk, directories(disk, '/newer', '/older'))).toMatchObject({
+  expect(locateMetadata(disk, directories(disk, '/newer', '/older'))).toMatchObject({
     directory: '/older/__cluster_metadata',
     former: { directory: '/older/__cluster_metadata-0' }
   })
@@ -36,7 +36,7 @@ test('a broker that has run does not start empty when its metadata directory is 
   const disk = new MemoryDisk()
   disk.makeDirectory('/b')
   writeMetaProperties(disk, '/b', { clusterId: 'OURS', nodeId: 1, directoryId: 'd' })
-  expect(() => metadataHome(disk, directories(disk, '/a', '/b'))).toThrow(
+  expect(() => locateMetadata(disk, directories(disk, '/a', '/b'))).toThrow(
     '/b belongs to a broker that has run (meta.properties), but no entry of log.dirs holds __cluster_metadata'
   )
   expect(disk.exists('/a/__cluster_metadata')).toBe(false)
@@ -46,10 +46,10 @@ test('a first start that crashes can be repeated', () => {
   const disk = new MemoryDisk()
   const [a] = directories(disk, '/a') as [LogDirectory]
   disk.syncDirectory('/')
-  expect(metadataHome(disk, [a]).directory).toBe('/a/__cluster_metadata')
+  expect(locateMetadata(disk, [a]).directory).toBe('/a/__cluster_metadata')
   claimDirectories({ disk, directories: ['/a'], nodeId: 1, clusterId: '', newId: () => 'id' })
   disk.crash()
-  expect(metadataHome(disk, directories(disk, '/a')).directory).toBe('/a/__cluster_metadata')
+  expect(locateMetadata(disk, directories(disk, '/a')).directory).toBe('/a/__cluster_metadata')
 })
 
 test('two metadata logs, or partitions without one, fail the startup', () => {
@@ -58,9 +58,9 @@ test('two metadata logs, or partitions without one, fail the startup', () => {
   disk.makeDirectory('/b/__cluster_metadata-0')
   disk.makeDirectory('/c/orders-0')
   const [a, b, c] = directories(disk, '/a', '/b', '/c') as [LogDirectory, LogDirectory, LogDirectory]
-  expect(() => metadataHome(disk, [a, b])).toThrow(/both \/a and \/b/)
-  expect(() => metadataHome(disk, [c])).toThrow(/\/c holds partitions.*log\.dirs/)
-  expect(metadataHome(disk, [c, a]).directory).toBe('/a/__cluster_metadata')
+  expect(() => locateMetadata(disk, [a, b])).toThrow(/both \/a and \/b/)
+  expect(() => locateMetadata(disk, [c])).toThrow(/\/c holds partitions.*log\.dirs/)
+  expect(locateMetadata(disk, [c, a]).directory).toBe('/a/__cluster_metadata')
 })
 
 test('a log directory of Apache Kafka is rejected, and one of StreamBus is not', () => {
@@ -74,9 +74,9 @@ test('a log directory of Apache Kafka is rejected, and one of StreamBus is not',
     put(`/zookeeper/${file}`)
     put(`/ours/${file}`)
   }
-  expect(() => refuseKafkaData(disk, ['/ours', '/kraft'])).toThrow('/kraft holds Apache Kafka data')
-  expect(() => refuseKafkaData(disk, ['/new', '/zookeeper'])).toThrow('/zookeeper holds Apache Kafka data')
-  refuseKafkaData(disk, ['/new', '/ours'])
+  expect(() => throwIfKafkaData(disk, ['/ours', '/kraft'])).toThrow('/kraft holds Apache Kafka data')
+  expect(() => throwIfKafkaData(disk, ['/new', '/zookeeper'])).toThrow('/zookeeper holds Apache Kafka data')
+  throwIfKafkaData(disk, ['/new', '/ours'])
 })
 
 test('a rejected claim leaves the new directories unclaimed', () => {
@@ -93,7 +93,7 @@ test('a joining broker that was not admitted yet does not create a second cluste
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   const claim = { disk, directories: ['/a'], nodeId: 2, clusterId: 'THEIRS', newId: () => 'id' }
-  const home = metadataHome(disk, directories(disk, '/a'))
+  const home = locateMetadata(disk, directories(disk, '/a'))
   home.throwIfJoining()
   claimDirectories({ ...claim, joins: 'one:9093' })
   expect(readMetaProperties(disk, '/a')).toMatchObject({ clusterId: 'THEIRS', joins: 'one:9093' })

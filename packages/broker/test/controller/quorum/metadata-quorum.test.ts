@@ -3,7 +3,7 @@ import { LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-l
 import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '@streambus/testkit'
 import { Packr } from 'msgpackr/pack'
 import { describe, expect, test, vi } from 'vitest'
-import { metadataHome } from '../../../src/controller/quorum/metadata-location.ts'
+import { locateMetadata } from '../../../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
@@ -34,7 +34,7 @@ async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = 
     disk,
     clock,
     prng: new SeededPrng(1),
-    home: metadataHome(disk, [directory]),
+    home: locateMetadata(disk, [directory]),
     nodeId: 3,
     clusterId: 'cluster',
     directoryId: 'd-i_r',
@@ -96,7 +96,7 @@ test('the log is snapshotted, and startup reads the last snapshot and the entrie
   const sizes: number[] = []
   const quorumProbe = {
     elected() {},
-    defeated() {},
+    electionLost() {},
     leaderChanged() {},
     quorumLost() {},
     quorumRestored() {},

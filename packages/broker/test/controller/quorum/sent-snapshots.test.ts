@@ -24,7 +24,7 @@ test('a snapshot transfer is reported after its last chunk, with its duration an
     },
     quorumProbe: {
       elected() {},
-      defeated() {},
+      electionLost() {},
       leaderChanged() {},
       quorumLost() {},
       quorumRestored() {},

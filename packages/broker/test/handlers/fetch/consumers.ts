@@ -99,7 +99,7 @@ export function summaryOf(response: FetchResponse | null): string[] {
 export async function append(plane: DataPlane, indexes: readonly number[], value = 'v'): Promise<void> {
   for (const index of indexes) {
     const leader = plane.leader('t', index)
-    leader.commitLater(leader.appendOwn(batchOf([value])))
+    leader.commitLater(leader.appendInternal(batchOf([value])))
   }
   await plane.settle()
 }

@@ -62,7 +62,10 @@ class Run {
     this.fetch()
     for (const index of INDEXES) {
       const replica = this.#plane.partitions.find('t', index)
-      this.#consumer.seek(index, replica?.endFor(this.#isolationLevel === 1 ? 'committed' : 'uncommitted') ?? 0)
+      this.#consumer.seek(
+        index,
+        replica?.readableEndOffset(this.#isolationLevel === 1 ? 'committed' : 'uncommitted') ?? 0
+      )
     }
   }
 
@@ -105,12 +108,12 @@ class Run {
 
   #write(leader: Leadership, { kind, index, amount }: Step): void {
     const producerId = this.#open.get(index)
-    if (kind === 'append') leader.commitLater(leader.appendOwn(batchOf([`v${amount}`])))
+    if (kind === 'append') leader.commitLater(leader.appendInternal(batchOf([`v${amount}`])))
     else if (kind === 'deleteRecords') leader.deleteRecordsBefore(Math.min(amount, leader.replica.highWatermark))
     else if (kind === 'transactional' && producerId === undefined) {
       this.#open.set(index, ++this.#producerId)
       const producer = { producerId: this.#producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true }
-      leader.commitLater(leader.appendOwn(batchOf(['t'], producer)))
+      leader.commitLater(leader.appendInternal(batchOf(['t'], producer)))
     } else if ((kind === 'commit' || kind === 'abort') && producerId !== undefined) {
       this.#open.delete(index)
       const marker = { producerId, producerEpoch: 0, isCommit: kind === 'commit', coordinatorEpoch: 0, timestamp: 0 }

@@ -3,7 +3,7 @@ import { Authorizer, RuleSet } from '@streambus/admin/acl'
 import { alterClientQuotasApi, Errors } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { nextEpoch } from '../../../src/handlers/fetch/fetch-session.ts'
-import { accessBy } from '../../../src/security/acl/session-access.ts'
+import { sessionAccessFactory } from '../../../src/security/acl/session-access.ts'
 import { batchOf } from '../../data-plane.ts'
 import { append, applyRoles, openWith, partitionsOf, SessionConsumer, summaryOf, watcherCount } from './consumers.ts'
 
@@ -105,7 +105,7 @@ test.each(['send', 'sendSessionless'] as const)('%s: min.bytes counts each recor
   consumer.fetch()
   await append(plane, [0])
   const parked = consumer[send]({ ...WAIT, minBytes: 4 * batchOf(['v']).length })
-  const idle = vi.spyOn(plane.leader('t', 2).replica, 'endFor')
+  const idle = vi.spyOn(plane.leader('t', 2).replica, 'readableEndOffset')
   await append(plane, [0])
   await append(plane, [1])
   expect([parked.outcome, idle.mock.calls.length]).toEqual(['pending', 0])
@@ -117,11 +117,11 @@ test('a request neither looks up nor reads idle partitions', async () => {
   const plane = await openWith(20)
   const consumer = new SessionConsumer(plane, [...Array(20).keys()])
   consumer.fetch()
-  const idle = vi.spyOn(plane.leader('t', 3).replica, 'endFor')
+  const idle = vi.spyOn(plane.leader('t', 3).replica, 'readableEndOffset')
   const active = plane.leader('t', 7)
   const lookups = vi.spyOn(plane.partitions, 'leader')
   const parked = consumer.send(WAIT)
-  active.commitLater(active.appendOwn(batchOf(['v'])))
+  active.commitLater(active.appendInternal(batchOf(['v'])))
   await plane.settle()
   expect(summaryOf(parked.body)).toEqual(['7 0:v'])
   consumer.seek(7, 1)
@@ -138,7 +138,7 @@ test('a log start that DeleteRecords or retention has moved is reported', async 
   consumer.fetch()
   plane.leader('t').deleteRecordsBefore(1)
   expect(partitionsOf(consumer.fetch())).toMatchObject([{ logStartOffset: 1 }])
-  Array.from(plane.leader('t').replica.retain(Number.MAX_SAFE_INTEGER))
+  Array.from(plane.leader('t').replica.applyRetention(Number.MAX_SAFE_INTEGER))
   expect(partitionsOf(consumer.fetch())).toMatchObject([{ logStartOffset: 2 }])
   expect(summaryOf(consumer.fetch())).toEqual([])
 })
@@ -158,13 +158,13 @@ test('a leader change ends a parked fetch, and the error repeats until the parti
 test('a consumer with a rack reads from a follower, also after the follower becomes the leader', async () => {
   const plane = await openWith(1)
   const { replica } = plane.leader('t')
-  plane.leader('t').appendOwn(batchOf(['v']))
+  plane.leader('t').appendInternal(batchOf(['v']))
   applyRoles(plane, new Map([[0, { leader: 2, leaderEpoch: 1 }]]))
   const consumer = new SessionConsumer(plane, [0])
   const rack = { rackId: 'a' }
   expect(summaryOf(consumer.fetch(rack))).toEqual(['0'])
   const parked = consumer.send({ ...WAIT, ...rack })
-  replica.commitFollowed(1)
+  replica.updateHighWatermark(1)
   await plane.settle()
   expect(summaryOf(parked.body)).toEqual(['0 0:v'])
   consumer.seek(0, 1)
@@ -211,7 +211,7 @@ test('a session obeys ACL changes, and belongs to its principal', async () => {
   const resource = { resourceType: 'TOPIC', resourceName: 't', patternType: 'LITERAL' } as const
   const rule: AclRule = { ...resource, principal: 'User:*', host: '*', operation: 'READ', permission: 'ALLOW' }
   const decided = vi.fn()
-  const plane = await openWith(2, { accessOf: () => accessBy(authorizer, { decided }) })
+  const plane = await openWith(2, { accessOf: () => sessionAccessFactory(authorizer, { decided }) })
   rules.add(rule)
   plane.who.principal = 'User:ann'
   const consumer = new SessionConsumer(plane, [0, 1])

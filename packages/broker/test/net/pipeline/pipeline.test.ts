@@ -5,7 +5,11 @@ import { HandlerRegistry } from '../../../src/handlers/registry.ts'
 import type { Exchange, RequestIdentity } from '../../../src/net/pipeline/exchange.ts'
 import { Pipeline } from '../../../src/net/pipeline/pipeline.ts'
 import { RequestClock } from '../../../src/net/pipeline/request-clock.ts'
-import { type RequestTrack, SILENT_REQUEST_PROBE, type Surplus } from '../../../src/net/pipeline/request-probe.ts'
+import {
+  SILENT_REQUEST_PROBE,
+  type TrackedRequest,
+  type TrailingBytes
+} from '../../../src/net/pipeline/request-probe.ts'
 
 const PEER = {
   connectionId: 7,
@@ -18,19 +22,19 @@ const PEER = {
 }
 
 function setup(handle: () => unknown = () => Promise.reject(new Error('planted'))) {
-  const surplus: Surplus[] = []
+  const surplus: TrailingBytes[] = []
   const closed: { reason: string; request: RequestIdentity | undefined }[] = []
-  const bugs: { api: string; track: RequestTrack }[] = []
-  const failed: RequestTrack[] = []
-  const finished: RequestTrack[] = []
+  const bugs: { api: string; track: TrackedRequest }[] = []
+  const failed: TrackedRequest[] = []
+  const finished: TrackedRequest[] = []
   let nowMs = 100
   const clock = new RequestClock({ monotonicMs: () => nowMs++ }, true)
-  clock.arrive()
+  clock.refresh()
   const pipeline = new Pipeline({
     registry: new HandlerRegistry([{ api: apiVersionsApi, handle } as unknown as AnyHandler]),
     probe: {
       ...SILENT_REQUEST_PROBE,
-      surplus: each => surplus.push(each),
+      trailingBytes: each => surplus.push(each),
       failed: track => failed.push(track),
       finished: track => finished.push(track)
     },

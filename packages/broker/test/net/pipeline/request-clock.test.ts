@@ -10,7 +10,7 @@ function counted() {
 test('a reading is cached until the next one', () => {
   const { clock, readings } = counted()
   const requests = new RequestClock(clock, true)
-  expect([requests.arrive(), requests.latestMs, requests.latestMs]).toEqual([1, 1, 1])
+  expect([requests.refresh(), requests.latestMs, requests.latestMs]).toEqual([1, 1, 1])
   expect([requests.read(), requests.latestMs]).toEqual([2, 2])
   expect(readings()).toBe(2)
 })
@@ -18,6 +18,6 @@ test('a reading is cached until the next one', () => {
 test('if latencies are not measured, the clock is read only on arrival', () => {
   const { clock, readings } = counted()
   const requests = new RequestClock(clock, false)
-  expect([requests.arrive(), requests.read(), requests.latestMs, requests.arrive()]).toEqual([1, 1, 1, 2])
+  expect([requests.refresh(), requests.read(), requests.latestMs, requests.refresh()]).toEqual([1, 1, 1, 2])
   expect(readings()).toBe(2)
 })

@@ -1,8 +1,8 @@
 import { apis, Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { isShownSetting } from '../../../src/config/describe.ts'
+import { isLoggableSetting } from '../../../src/config/describe.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
-import type { RequestTrack } from '../../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../../src/net/pipeline/request-probe.ts'
 import { AuditEvents } from '../../../src/observability/audit/audit-events.ts'
 import { AUDITED_APIS } from '../../../src/observability/audit/audited-changes.ts'
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
@@ -22,11 +22,11 @@ function setup(principal = 'User:ann') {
   const image = new MetadataState()
   const write = (event: string, outcome: string, fields: AuditFields): void =>
     void lines.push({ event, outcome, ...fields })
-  const events = new AuditEvents({ write, clock, withAllowed: false, isShown: isShownSetting })
+  const events = new AuditEvents({ write, clock, withAllowed: false, isShown: isLoggableSetting })
   const probe = events.requests(ALL, image)
   const session = { principal, host: '10.0.0.9', connectionId: 3 } as Session
   const change = (name: string, request: object, response: object): AuditFields | undefined => {
-    const track = { apiKey: keyOf(name), session, clientId: 'cli', correlationId: 4 } as RequestTrack
+    const track = { apiKey: keyOf(name), session, clientId: 'cli', correlationId: 4 } as TrackedRequest
     probe.started(track, request)
     probe.finished(track, response)
     return lines.at(-1)
@@ -145,7 +145,7 @@ test('each change by a user is audited in full; rejected and anonymous repetitio
 test('a client that is closed before authenticating is audited, unless it only distrusts the broker certificate', () => {
   const { events, lines } = setup()
   const closed: string[] = []
-  const door = events.withConnectionAudit({
+  const acceptor = events.withConnectionAudit({
     opened() {},
     rejected() {},
     closed: (_, { detail }) => void closed.push(detail)
@@ -153,14 +153,17 @@ test('a client that is closed before authenticating is audited, unless it only d
   const session = { listener: 'L', host: '10.0.0.9', connectionId: 3 } as Session
   const pending = { isPending: true, mechanism: null } as Authentication
   const refused = "tls: the client's certificate is rejected: unable to get issuer certificate"
-  door.closed(session, { reason: 'tls', detail: refused, request: null })
-  door.closed(session, {
+  acceptor.closed(session, { reason: 'tls', detail: refused, request: null })
+  acceptor.closed(session, {
     reason: 'tls',
     detail: "tls: the client rejected this broker's certificate",
     request: null
   })
-  door.closed({ ...session, authentication: pending }, { reason: 'policy', detail: 'policy: no name', request: null })
-  door.closed({ ...session, authentication: pending }, { reason: 'client', detail: 'closed', request: null })
+  acceptor.closed(
+    { ...session, authentication: pending },
+    { reason: 'policy', detail: 'policy: no name', request: null }
+  )
+  acceptor.closed({ ...session, authentication: pending }, { reason: 'client', detail: 'closed', request: null })
   expect(closed).toHaveLength(4)
   expect(lines).toMatchObject([
     { event: 'authentication_failed', listener: 'L', client_host: '10.0.0.9', mechanism: 'TLS', reason: refused },

@@ -12,8 +12,8 @@ test('lost committed records are logged as an error, an unclean election as a wa
   const { replica } = newReplica()
   uncleanElectionLines(log, repeated)('t', 0, 2)
   events.truncated(replica, 7, 5)
-  events.contradicted(replica, 3)
-  events.damaged(replica, true)
+  events.committedDivergence(replica, 3)
+  events.corrupt(replica, true)
   for (let i = 0; i < 3; i++) events.unreadable(replica, new Error('EIO'))
   expect(lines.map(({ level, fields }) => [level, fields['event'], fields['topic'], fields['partition']])).toEqual([
     ['warn', 'unclean_election', 't', 0],

@@ -16,10 +16,10 @@ test('every authentication is counted, and a failure is logged with its reason',
     { log, repeated, audit: null },
     { listener: 'L', host: '10.0.0.9', connectionId: 3, isUser: () => false }
   )
-  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isAgain: false })
-  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isAgain: true })
+  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: false })
+  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: true })
   const error = new AuthenticationError('unknown_user', 'there is no such user', 'eve\n')
-  probe.failed('PLAIN', error, { tookMs: 10, isAgain: false })
+  probe.failed('PLAIN', error, { tookMs: 10, isReauthentication: false })
   probe.expired()
   expect([cells.authenticationAttempts.value, cells.authenticationFailures.value]).toEqual([3, 1])
   expect(cells.saslAuthentications.child('L', 'PLAIN', 'success').value).toBe(2)

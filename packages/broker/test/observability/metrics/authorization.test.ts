@@ -3,7 +3,7 @@ import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import { RepeatedLines } from '../../../src/observability/logs/repeated-lines.ts'
 import { bindAuthorization } from '../../../src/observability/metrics/security.ts'
-import { accessBy } from '../../../src/security/acl/session-access.ts'
+import { sessionAccessFactory } from '../../../src/security/acl/session-access.ts'
 import { capturedLog } from '../captured-log.ts'
 import { ManualClock } from '../manual-clock.ts'
 
@@ -14,7 +14,7 @@ test('decisions are counted by operation and resource, and a denial is logged on
   const rule = { resourceType: 'TOPIC', resourceName: 't', patternType: 'LITERAL', host: '*' } as const
   acls.add({ ...rule, principal: 'User:ann', operation: 'READ', permission: 'ALLOW' })
   const probe = bindAuthorization(metrics, { log, repeated: new RepeatedLines(new ManualClock()), image: { acls } })
-  const access = accessBy(
+  const access = sessionAccessFactory(
     new Authorizer({ rules: acls, superUsers: new Set(), allowsUnruled: false }),
     probe
   )({

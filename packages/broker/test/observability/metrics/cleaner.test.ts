@@ -54,7 +54,7 @@ test('a failure is counted and is no success; the backlog is reported between ro
   clock.advance(1_000)
   probe.failed({ topic: 't', index: 0 }, new Error('EIO'), 60_000)
   probe.uncleanable(1)
-  probe.looked({ maxDirtyRatio: 0.75, backlogBytes: 4_096 })
+  probe.scanned({ maxDirtyRatio: 0.75, backlogBytes: 4_096 })
   expect([cells.compactionFailures.value, cells.compactionUncleanable.value]).toEqual([1, 1])
   expect([cells.compactionMaxDirtyRatio.value, cells.compactionBacklog.value]).toEqual([0.75, 4_096])
   expect(cells.compactionLastSuccess.value).toBe(startedAt)

@@ -14,7 +14,7 @@ test('elections and snapshots are counted, and a snapshot that lacks disk space 
   const { log, lines } = capturedLog()
   const probe = bindQuorum(metrics, log)
   probe.elected()
-  probe.defeated('lost')
+  probe.electionLost('lost')
   probe.leaderChanged(1_500, { nodeId: 2, term: 7 })
   probe.snapshot('write', 250, 4_096)
   probe.snapshotFailed(new Error('ENOSPC'))

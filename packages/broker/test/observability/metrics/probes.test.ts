@@ -232,7 +232,7 @@ describe('bindRetentionClock', () => {
     probe.behind(4_000)
     probe.stepped('backward', Number.MAX_SAFE_INTEGER, 0)
     probe.stepped('off', 0, 0)
-    probe.believed(0)
+    probe.trusted(0)
     expect(lines.map(({ level, fields }) => [level, fields])).toEqual([
       [
         'warn',

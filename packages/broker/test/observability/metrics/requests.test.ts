@@ -1,7 +1,7 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { apiByKey, Errors } from '@streambus/protocol'
 import { describe, expect, it } from 'vitest'
-import type { RequestTrack } from '../../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../../src/net/pipeline/request-probe.ts'
 import { bindRequests, bindWaits, type MeasuredApi } from '../../../src/observability/metrics/requests.ts'
 
 const LIMITS = { 'slow.request.ms': 1_000, 'slo.produce.latency.ms': 100, 'slo.fetch.latency.ms': 50 }
@@ -16,7 +16,7 @@ function bound() {
   }
 }
 
-function track(times: Partial<RequestTrack>): RequestTrack {
+function track(times: Partial<TrackedRequest>): TrackedRequest {
   const zero = { arrivedMs: 0, receivedMs: 0, handledMs: 0, parkedMs: 0, readyMs: 0, requestBytes: 0, responseBytes: 0 }
   const session = {
     connectionId: 1,
@@ -153,9 +153,9 @@ describe('bindRequests', () => {
   it('starts at zero, counts parse errors, and throws for an API without a handler', () => {
     const { cells, probe } = bound()
     expect([...cells.requestParseErrors.children()]).toHaveLength(3)
-    probe.refused('unknown-api')
+    probe.rejected('unknown-api')
     expect(cells.requestParseErrors.child('unknown_api').value).toBe(1)
-    probe.surplus({ api: 'Metadata', byteCount: 3, software: null })
+    probe.trailingBytes({ api: 'Metadata', byteCount: 3, software: null })
     expect([...cells.requestSurplus.children()].map(({ labels, cell }) => [labels, cell.value])).toHaveLength(1)
     expect(() => probe.started(track({ apiKey: 3 }), {})).toThrow('known API')
   })

@@ -1,7 +1,7 @@
 import { apis, Errors, type FieldSpec } from '@streambus/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { classOf, compileErrorWalk } from '../../../src/observability/metrics/response-errors.ts'
+import { classifyError, compileErrorWalk } from '../../../src/observability/metrics/response-errors.ts'
 
 /** Generates a message with arbitrary structs and error codes, including missing and null fields. */
 function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unknown>> {
@@ -51,11 +51,14 @@ describe('compileErrorWalk', () => {
 
 describe('classOf', () => {
   it('distinguishes server errors from client errors', () => {
-    expect(classOf(Errors.KAFKA_STORAGE_ERROR.code)).toEqual({ name: 'KAFKA_STORAGE_ERROR', errorClass: 'server' })
-    expect(classOf(Errors.CORRUPT_MESSAGE.code).errorClass).toBe('client')
-    expect(classOf(Errors.MESSAGE_TOO_LARGE.code).errorClass).toBe('client')
-    expect(classOf(Errors.UNKNOWN_TOPIC_OR_PARTITION.code).errorClass).toBe('retriable')
-    expect(classOf(Errors.REBALANCE_IN_PROGRESS.code).errorClass).toBe('retriable')
-    expect(classOf(31_000).errorClass).toBe('server')
+    expect(classifyError(Errors.KAFKA_STORAGE_ERROR.code)).toEqual({
+      name: 'KAFKA_STORAGE_ERROR',
+      errorClass: 'server'
+    })
+    expect(classifyError(Errors.CORRUPT_MESSAGE.code).errorClass).toBe('client')
+    expect(classifyError(Errors.MESSAGE_TOO_LARGE.code).errorClass).toBe('client')
+    expect(classifyError(Errors.UNKNOWN_TOPIC_OR_PARTITION.code).errorClass).toBe('retriable')
+    expect(classifyError(Errors.REBALANCE_IN_PROGRESS.code).errorClass).toBe('retriable')
+    expect(classifyError(31_000).errorClass).toBe('server')
   })
 })

@@ -5,7 +5,7 @@ import { bindLimits } from '../../../src/observability/metrics/broker.ts'
 import { bindSockets } from '../../../src/observability/metrics/connections.ts'
 
 function totals(changes: Partial<SocketTotals>): { sockets(): SocketTotals } {
-  const none = { connections: 0, backpressured: 0, throttled: 0, outputBytes: 0, queuedAnswers: 0, software: [] }
+  const none = { connections: 0, backpressured: 0, throttled: 0, outputBytes: 0, queuedResponses: 0, software: [] }
   return { sockets: () => ({ ...none, ...changes }) }
 }
 
@@ -16,12 +16,12 @@ test('socket metrics are reported in total or by listener', () => {
     {
       name: 'A',
       isEncrypted: false,
-      listener: totals({ connections: 3, backpressured: 1, outputBytes: 10, queuedAnswers: 2 })
+      listener: totals({ connections: 3, backpressured: 1, outputBytes: 10, queuedResponses: 2 })
     },
     {
       name: 'B',
       isEncrypted: false,
-      listener: totals({ connections: 4, throttled: 2, outputBytes: 5, queuedAnswers: 1 })
+      listener: totals({ connections: 4, throttled: 2, outputBytes: 5, queuedResponses: 1 })
     }
   ]
   bindSockets(metrics, { listeners: () => listeners, inputBytes: () => 77 })

@@ -260,7 +260,7 @@ describe('the ballast', () => {
     watch.reserveBallast()
     expect([disk.exists('/a/.ballast'), disk.exists('/b/.ballast')]).toEqual([true, true])
     watch.stop()
-    expect([a.ballast.give(), events]).toEqual([true, []])
+    expect([a.ballast.release(), events]).toEqual([true, []])
   })
 
   test('rejects producers from its release until twice its size is free', () => {
@@ -279,12 +279,12 @@ describe('the ballast', () => {
   test('counts for all directories of a filesystem, and for no other', () => {
     const split = full(true)
     split.stateA.releaseBallast()
-    expect([split.stateA.isFull, split.stateB.refusal, split.watch.fullFor('/b/x')]).toEqual([true, null, null])
-    expect(split.watch.fullFor('/a/x')).toContain('/a: the disk is full')
+    expect([split.stateA.isFull, split.stateB.refusal, split.watch.diskFullReason('/b/x')]).toEqual([true, null, null])
+    expect(split.watch.diskFullReason('/a/x')).toContain('/a: the disk is full')
     split.stateB.releaseBallast()
-    expect(split.watch.fullFor('/elsewhere')).toContain('/a: the disk is full')
+    expect(split.watch.diskFullReason('/elsewhere')).toContain('/a: the disk is full')
     const { clock, disk, stateA, stateB, events, watch } = full()
-    expect(watch.fullFor('/a/x')).toBe(null)
+    expect(watch.diskFullReason('/a/x')).toBe(null)
     stateA.releaseBallast()
     expect([stateB.isFull, events]).toEqual([true, ['/a given', '/b given']])
     disk.free = 2 * BALLAST_BYTES

@@ -16,7 +16,7 @@ import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/run
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { Replica } from '../../../src/replica/replica.ts'
-import { type FollowerEvents, Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { type FollowerEvents, FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import { hostOf, Leadership, ManualClock, responseIn, sendFetch, served, settle, TOPIC_ID } from './replicas.ts'
 
@@ -34,7 +34,7 @@ class Node {
   disk = new MemoryDisk()
   firstDirtyOffset = -1
   replica: Replica
-  following: Following | null = null
+  following: FollowerFetchState | null = null
   readonly #clock: ManualClock
 
   constructor(clock: ManualClock) {
@@ -55,7 +55,7 @@ class Node {
         throw error
       }
     })
-    const directory = new DirectoryState('/data', { give: () => false } as never)
+    const directory = new DirectoryState('/data', { release: () => false } as never)
     const probe = SILENT_PARTITION_PROBE.forTopic('t')
     const clock = this.#clock
     const place = { topic: 't', topicId: TOPIC_ID, index: 0 }
@@ -102,7 +102,7 @@ export class CompactedPartition {
     const baseSequence = this.#sequences.get(producerId) ?? 0
     this.#sequences.set(producerId, baseSequence + 1)
     const producer = { producerId, producerEpoch: 0, baseSequence, isTransactional: true }
-    this.leadership.appendOwn(producerId < 0 ? builder.build() : builder.build(producer))
+    this.leadership.appendInternal(producerId < 0 ? builder.build() : builder.build(producer))
   }
 
   async endTransaction(producerId: number, isCommit: boolean): Promise<void> {
@@ -126,11 +126,16 @@ export class CompactedPartition {
         this.events.push(`resynced ${id}`)
         this.onResync(...of)
       },
-      contradicted: () => void this.events.push(`contradicted ${id}`),
-      refused: () => void this.events.push(`refused ${id}`)
+      committedDivergence: () => void this.events.push(`contradicted ${id}`),
+      invalidBatch: () => void this.events.push(`refused ${id}`)
     }
     const leaderEpoch = this.leadership.epoch
-    node.following ??= new Following(node.replica, { leader: this.leaderId, leaderEpoch, events, onDurable() {} })
+    node.following ??= new FollowerFetchState(node.replica, {
+      leader: this.leaderId,
+      leaderEpoch,
+      events,
+      onDurable() {}
+    })
     const sessions = served(this.clock, this.leadership)
     for (let count = 0; count < responses; count++) {
       await settle()
@@ -163,7 +168,7 @@ export class CompactedPartition {
       probe: {
         compacted() {},
         uncleanable() {},
-        looked() {},
+        scanned() {},
         started: () => void (isIdle = false),
         ended: () => ended.resolve(),
         failed: () => void this.events.push(`compaction failed ${id}`)

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Replica } from '../../../src/replica/replica.ts'
-import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import {
   batchOf,
   hostOf,
@@ -49,11 +49,16 @@ async function lead(replicas: readonly Replica[], { leader, writes, responses }:
   // Broker 9 never fetches, so nothing is committed, and any record may be truncated.
   const roles = { leader: 1, leaderEpoch: epoch, partitionEpoch: 1, replicas: [1, 2, 9], isr: [1, 2, 9] }
   leadership.update(roles, hostOf(clock))
-  for (let i = 0; i < writes; i++) leadership.appendOwn(batchOf(`${epoch}.${i}`))
+  for (let i = 0; i < writes; i++) leadership.appendInternal(batchOf(`${epoch}.${i}`))
   for (const [i, replica] of replicas.entries()) {
     if (i === leader) continue
     const sessions = served(clock, leadership)
-    const following = new Following(replica, { leader: 1, leaderEpoch: epoch, events: NO_EVENTS, onDurable() {} })
+    const following = new FollowerFetchState(replica, {
+      leader: 1,
+      leaderEpoch: epoch,
+      events: NO_EVENTS,
+      onDurable() {}
+    })
     for (let count = 0; count < (responses[i] as number); count++) {
       await settle()
       const response = responseIn(await sendFetch(sessions, [following.request(1)]))

@@ -76,15 +76,15 @@ describe('a lost range between two compaction gaps', () => {
   })
 })
 
-test.each([false, true])('a moved log verifies checksums unless it is the only replica (%s)', isAlone => {
+test.each([false, true])('a moved log verifies checksums unless it is the only replica (%s)', isSoleReplica => {
   const { disk, replica } = newReplica()
-  withRoles(replica, { isAlone })
+  withRoles(replica, { isSoleReplica })
   replica.appendAsFollower(batchAt(0, 'a'), 1)
   replica.log.closeClean()
   const { log, directory } = reopened(disk, new ManualClock(), 1)
-  replica.continueIn(log, directory)
+  replica.replaceLog(log, directory)
   disk.flipBit(segmentPath(0), HEADER_BYTES, 0)
-  if (isAlone) expect(readFrom(replica, 0)).toBe(1)
+  if (isSoleReplica) expect(readFrom(replica, 0)).toBe(1)
   else expect(() => readFrom(replica, 0)).toThrow(LogCorrupt)
-  expect(replica.isDamaged).toBe(!isAlone)
+  expect(replica.needsRepair).toBe(!isSoleReplica)
 })

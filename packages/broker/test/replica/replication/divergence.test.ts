@@ -11,7 +11,7 @@ import { replicationLines } from '../../../src/observability/logs/replication.ts
 import type { Replica } from '../../../src/replica/replica.ts'
 import {
   type FollowerEvents,
-  Following,
+  FollowerFetchState,
   type LeaderResponse
 } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { batchOf, EMPTY_RESPONSE, NO_EVENTS, newReplica, segmentPath, withRoles } from './replicas.ts'
@@ -23,9 +23,13 @@ function at(offset: number, batch: Buffer, epoch = 1): Buffer {
   return batch
 }
 
-function follow(replica: Replica, election: 'clean' | 'unclean', events: FollowerEvents = NO_EVENTS): Following {
+function follow(
+  replica: Replica,
+  election: 'clean' | 'unclean',
+  events: FollowerEvents = NO_EVENTS
+): FollowerFetchState {
   withRoles(replica, { isInIsr: false, uncleanEpoch: election === 'clean' ? -1 : LEADER_EPOCH })
-  return new Following(replica, { leader: 1, leaderEpoch: LEADER_EPOCH, events, onDurable() {} })
+  return new FollowerFetchState(replica, { leader: 1, leaderEpoch: LEADER_EPOCH, events, onDurable() {} })
 }
 
 function divergingAt(endOffset: number, logStartOffset = 0): LeaderResponse {
@@ -42,7 +46,7 @@ describe("a transaction that only the follower has, below the leader's log start
     return replica
   }
 
-  function catchUp(following: Following): readonly number[] {
+  function catchUp(following: FollowerFetchState): readonly number[] {
     const { replica } = following
     const records = at(1, batchOf('b'), LEADER_EPOCH)
     for (let count = 0; count < 2 && replica.highWatermark < 2; count++)
@@ -65,7 +69,7 @@ describe("a transaction that only the follower has, below the leader's log start
 
   test('if DeleteRecords had emptied its log before an unclean election', () => {
     const replica = withOpenTransaction()
-    replica.commitFollowed(1)
+    replica.updateHighWatermark(1)
     replica.moveLogStart(1)
     expect(catchUp(follow(replica, 'unclean'))).toEqual([2, 2])
   })
@@ -134,12 +138,12 @@ describe('the records that a follower truncates', () => {
 
   test('may be corrupt if they are uncommitted', () => {
     const { disk, replica, batches } = withBatches(2)
-    replica.commitFollowed(1)
-    withRoles(replica, { isAlone: false })
+    replica.updateHighWatermark(1)
+    withRoles(replica, { isSoleReplica: false })
     replica.watchCorruption()
     disk.flipBit(segmentPath(0), Buffer.concat(batches).length - 2, 0)
     follow(replica, 'clean').accept(divergingAt(1))
-    expect([replica.log.logEndOffset, replica.isDamaged]).toEqual([1, false])
+    expect([replica.log.logEndOffset, replica.needsRepair]).toEqual([1, false])
   })
 
   test('stay in its log while the disk is too full to save them', () => {
@@ -187,7 +191,7 @@ test('without an unclean election, an emptied log keeps its open transaction', (
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true }
   const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
   replica.appendAsFollower(at(0, batch), 1)
-  replica.commitFollowed(1)
+  replica.updateHighWatermark(1)
   replica.moveLogStart(1)
   follow(replica, 'clean')
   expect(replica.log.firstUndecidedOffset).not.toBe(-1)
@@ -196,7 +200,7 @@ test('without an unclean election, an emptied log keeps its open transaction', (
 test("after an unclean election, a follower that diverged below its own log start restarts at the leader's", () => {
   const { replica } = newReplica()
   for (const offset of [0, 1, 2]) replica.appendAsFollower(at(offset, batchOf('a')), 1)
-  replica.commitFollowed(2)
+  replica.updateHighWatermark(2)
   replica.moveLogStart(2)
   follow(replica, 'unclean').accept(divergingAt(1))
   expect([replica.log.logStartOffset, replica.log.logEndOffset]).toEqual([0, 0])

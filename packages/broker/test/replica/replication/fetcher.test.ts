@@ -2,7 +2,7 @@ import { Errors, type FetchRequest, type Input } from '@streambus/protocol'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Fetcher, type LeaderLink } from '../../../src/replica/replication/fetcher.ts'
-import { Following, type LeaderResponse } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { FollowerFetchState, type LeaderResponse } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { ReassignmentThrottle } from '../../../src/replica/replication/reassignment-throttle.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import {
@@ -50,7 +50,7 @@ test('a response that arrives during a process pause does not time out', async (
     close() {}
   }
   const fetcher = fetcherOver(link, clock, error => void failures.push(error))
-  fetcher.add(new Following(newReplica(clock).replica, LEADER))
+  fetcher.add(new FollowerFetchState(newReplica(clock).replica, LEADER))
   // Timers run before socket reads.
   clock.advance(2_000)
   results.shift()?.()
@@ -75,9 +75,9 @@ test('the first response of a session is not delayed, so that later partitions n
     close() {}
   }
   const fetcher = fetcherOver(link, clock)
-  fetcher.add(new Following(newReplica(clock).replica, LEADER))
+  fetcher.add(new FollowerFetchState(newReplica(clock).replica, LEADER))
   await settle()
-  fetcher.add(new Following(newReplica(clock).replica, LEADER))
+  fetcher.add(new FollowerFetchState(newReplica(clock).replica, LEADER))
   await settle()
   expect(requested.map(({ sessionId, topics }) => [sessionId, topics?.length])).toEqual([
     [0, 1],
@@ -104,7 +104,7 @@ test('a partition whose backoff expires while its response is in flight waits fo
   }
   const fetcher = fetcherOver(link, clock, () => {})
   const { replica } = newReplica(clock)
-  fetcher.add(new Following(replica, LEADER))
+  fetcher.add(new FollowerFetchState(replica, LEADER))
   results[0]?.([{ ...EMPTY_RESPONSE, errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code }])
   await settle()
   // The connection closes during the backoff, and the new session requests all partitions.
@@ -136,8 +136,9 @@ test('one request reports all partitions that the same fsync has made durable', 
   const fetcher = fetcherOver(link, clock)
   const disk = new MemoryDisk({ syncs: 'manual' })
   const indexes = [0, 1, 2]
-  const onDurable = (following: Following): void => fetcher.durable(following)
-  for (const index of indexes) fetcher.add(new Following(reopened(disk, clock, 0, { index }), { ...LEADER, onDurable }))
+  const onDurable = (following: FollowerFetchState): void => fetcher.durable(following)
+  for (const index of indexes)
+    fetcher.add(new FollowerFetchState(reopened(disk, clock, 0, { index }), { ...LEADER, onDurable }))
   respond[0]?.([])
   await settle()
   respond[1]?.(indexes.map(partitionIndex => ({ ...EMPTY_RESPONSE, partitionIndex, records: batchOf('a') })))
@@ -181,7 +182,7 @@ test('a fetch times out only after its response has stopped arriving', () => {
   const { link } = manualLink()
   const failures: string[] = []
   const fetcher = fetcherOver(link, clock, error => void failures.push(error))
-  fetcher.add(new Following(newReplica(clock).replica, LEADER))
+  fetcher.add(new FollowerFetchState(newReplica(clock).replica, LEADER))
   for (let seconds = 0; seconds < 10; seconds++) {
     link.receivedBytes += 1_000
     clock.advance(1_000)
@@ -200,7 +201,7 @@ test.each([
   const { link, offsets, respond } = manualLink()
   const fetcher = fetcherOver(link, clock, undefined, 1)
   const { replica } = newReplica(clock, { flushPolicy: 'os' })
-  fetcher.add(new Following(withRoles(replica, { isAdding: true, isInIsr }), LEADER))
+  fetcher.add(new FollowerFetchState(withRoles(replica, { isAdding: true, isInIsr }), LEADER))
   await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   expect(offsets.flat()).toEqual(fetched)
   fetcher.close()
@@ -212,7 +213,7 @@ test('a partition that is due when flush.policy changes from os to synced is fet
   const fetcher = fetcherOver(link, clock, () => {})
   const disk = new MemoryDisk({ syncs: 'manual' })
   const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
-  fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
+  fetcher.add(new FollowerFetchState(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
   await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   // The partition stays due during the reconnect backoff.
   await disconnect()
@@ -233,7 +234,7 @@ test('after a disconnect, the next session begins only when a partition has fini
   const fetcher = fetcherOver(link, clock, () => {})
   const disk = new MemoryDisk({ syncs: 'manual' })
   const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
-  fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
+  fetcher.add(new FollowerFetchState(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
   await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   replica.updateSettings(TOPIC_DEFAULTS)
   await disconnect()
@@ -245,9 +246,13 @@ test('after a disconnect, the next session begins only when a partition has fini
   fetcher.close()
 })
 
-function followingOf(clock: ManualClock, index: number, roles: Parameters<typeof withRoles>[1] = {}): Following {
+function followingOf(
+  clock: ManualClock,
+  index: number,
+  roles: Parameters<typeof withRoles>[1] = {}
+): FollowerFetchState {
   const replica = reopened(new MemoryDisk(), clock, 0, { index, settings: { flushPolicy: 'os' } })
-  return new Following(withRoles(replica, roles), LEADER)
+  return new FollowerFetchState(withRoles(replica, roles), LEADER)
 }
 
 test('the reassignment throttle does not delay other replicas that catch up', async () => {

@@ -9,12 +9,12 @@ import {
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
-import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { batchAt, batchOf, EMPTY_RESPONSE, NO_EVENTS, newReplica, settle } from './replicas.ts'
 
 function newFollower() {
   const { replica } = newReplica()
-  const following = new Following(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
+  const following = new FollowerFetchState(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
   return { log: replica.log, following }
 }
 
@@ -50,7 +50,7 @@ test('a batch that overlaps records of the log replaces none of them', () => {
 
 test('a leader that does not report its gaps truncates a compacted log only once it has committed as much', () => {
   const { replica } = newReplica(undefined, { isCompacted: true })
-  const following = new Following(replica, { leader: 1, leaderEpoch: 2, events: NO_EVENTS, onDurable() {} })
+  const following = new FollowerFetchState(replica, { leader: 1, leaderEpoch: 2, events: NO_EVENTS, onDurable() {} })
   following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
   const diverging = { ...EMPTY_RESPONSE, divergingEpoch: { epoch: 1, endOffset: 0 } }
   expect([following.accept(diverging), replica.log.logEndOffset]).toEqual(['later', 2])
@@ -97,7 +97,12 @@ test("a log that ends with a gap inside a producer's batch appends it even if co
 
 test.each([false, true])('a follower reports its fsync unless it has ended meanwhile (%s)', async hasEnded => {
   const onDurable = vi.fn()
-  const following = new Following(newReplica().replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable })
+  const following = new FollowerFetchState(newReplica().replica, {
+    leader: 1,
+    leaderEpoch: 1,
+    events: NO_EVENTS,
+    onDurable
+  })
   following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a') })
   if (hasEnded) following.end()
   await settle()

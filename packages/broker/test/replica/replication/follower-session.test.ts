@@ -3,7 +3,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import {
   batchOf,
   EMPTY_RESPONSE,
@@ -31,13 +31,13 @@ function setup(settings = {}) {
   const sessions = served(clock, leadership)
   const follower = newReplica(clock).replica
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
-  return { clock, leadership, sessions, follower, following: new Following(follower, options) }
+  return { clock, leadership, sessions, follower, following: new FollowerFetchState(follower, options) }
 }
 
 test('a batch is committed when the follower fetches the offset after it', async () => {
   const { leadership, sessions, following, follower } = setup()
   const notified: string[] = []
-  const appended = leadership.appendOwn(batchOf('a'))
+  const appended = leadership.appendInternal(batchOf('a'))
   leadership.whenCommitted(appended, 1_000, {
     committed: () => notified.push('committed'),
     failed: e => notified.push(e)
@@ -53,7 +53,7 @@ test('a batch is committed when the follower fetches the offset after it', async
 test('waiters fail at once when the ISR drops below its minimum', () => {
   const { clock, leadership } = setup({ minInsyncReplicas: 2 })
   const notified: string[] = []
-  const appended = leadership.appendOwn(batchOf('a'))
+  const appended = leadership.appendInternal(batchOf('a'))
   leadership.whenCommitted(appended, 1_000, {
     committed: () => notified.push('committed'),
     failed: e => notified.push(e)
@@ -61,7 +61,7 @@ test('waiters fail at once when the ISR drops below its minimum', () => {
   leadership.update(rolesOf([1], 1, 2), hostOf(clock))
   expect([notified, leadership.inSyncCount]).toEqual([['NOT_ENOUGH_REPLICAS_AFTER_APPEND'], 1])
   // A request for the end offset need not wait for records that cannot be committed.
-  expect([leadership.isShortOfReplicas, leadership.isAllCommitted]).toEqual([true, false])
+  expect([leadership.isUnderMinIsr, leadership.isAllCommitted]).toEqual([true, false])
 })
 
 test('a delayed fetch completes after an append, with all records of that event loop turn', async () => {
@@ -69,8 +69,8 @@ test('a delayed fetch completes after an append, with all records of that event 
   let goesOn = 0
   const waiting = sendFetch(sessions, [following.request(1 << 20)], { maxWaitMs: 500, unpark: () => void goesOn++ })
   expect(goesOn).toBe(0)
-  leadership.appendOwn(batchOf('a'))
-  leadership.appendOwn(batchOf('b'))
+  leadership.appendInternal(batchOf('a'))
+  leadership.appendInternal(batchOf('b'))
   const result = responseIn(await waiting)
   expect(goesOn).toBe(1)
   expect(result && following.accept(result)).toBe('sync')
@@ -79,7 +79,7 @@ test('a delayed fetch completes after an append, with all records of that event 
 
 test('a second request completes the first, and a new high watermark alone is sent soon', async () => {
   const { clock, leadership, sessions, following, follower } = setup()
-  leadership.commitLater(leadership.appendOwn(batchOf('a')))
+  leadership.commitLater(leadership.appendInternal(batchOf('a')))
   const response = await sendFetch(sessions, [following.request(1 << 20)])
   const result = responseIn(response)
   if (result !== undefined) following.accept(result)
@@ -97,9 +97,9 @@ test('a second request completes the first, and a new high watermark alone is se
 test('appends of separate callbacks in one event loop turn share a response', async () => {
   const { leadership, sessions, following } = setup()
   const waiting = sendFetch(sessions, [following.request(1 << 20)], { maxWaitMs: 500 })
-  leadership.appendOwn(batchOf('a'))
+  leadership.appendInternal(batchOf('a'))
   for (let i = 0; i < 10; i++) await Promise.resolve()
-  leadership.appendOwn(batchOf('b'))
+  leadership.appendInternal(batchOf('b'))
   following.accept(responseIn(await waiting) ?? EMPTY_RESPONSE)
   expect(following.replica.log.logEndOffset).toBe(2)
 })
@@ -110,13 +110,13 @@ test('a new high watermark travels with the records of another partition, and ne
   other.update(rolesOf([1, 2]), hostOf(clock))
   const sessions = served(clock, leadership, other)
   const otherRequest = { ...following.request(1 << 20), partition: 1 }
-  leadership.commitLater(leadership.appendOwn(batchOf('a')))
+  leadership.commitLater(leadership.appendInternal(batchOf('a')))
   const first = await sendFetch(sessions, [following.request(1 << 20), otherRequest])
   following.accept(responseIn(first) ?? EMPTY_RESPONSE)
   await settle()
   const { sessionId = 0 } = first
   const waiting = sendFetch(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
-  other.appendOwn(batchOf('b'))
+  other.appendInternal(batchOf('b'))
   const partitions = (await waiting).responses[0]?.partitions
   expect(partitions?.map(each => [each.partitionIndex, each.highWatermark])).toEqual([
     [1, 0],
@@ -160,7 +160,7 @@ test('a broker that has registered again needs a new session with its new broker
 
 test('a follower below the log start of its leader restarts there', async () => {
   const { clock, leadership, sessions, following, follower } = setup()
-  for (const value of ['a', 'b', 'c']) leadership.commitLater(leadership.appendOwn(batchOf(value)))
+  for (const value of ['a', 'b', 'c']) leadership.commitLater(leadership.appendInternal(batchOf(value)))
   await settle()
   // The leader is the only ISR member, so these records are committed and may be deleted.
   leadership.update(rolesOf([1], 1, 2), hostOf(clock))
@@ -182,12 +182,15 @@ test('a follower does not truncate committed records, unless compaction or an un
     const { replica } = newReplica(new ManualClock(), { isCompacted })
     withRoles(replica, { uncleanEpoch })
     const before = new Leadership(replica, 1)
-    for (const value of ['a', 'b']) before.appendOwn(batchOf(value))
+    for (const value of ['a', 'b']) before.appendInternal(batchOf(value))
     before.end('NOT_LEADER_OR_FOLLOWER')
-    replica.commitFollowed(2)
+    replica.updateHighWatermark(2)
     const reported: number[] = []
-    const events = { ...NO_EVENTS, contradicted: (_replica: unknown, offset: number) => void reported.push(offset) }
-    const following = new Following(replica, { leader: 2, leaderEpoch: 2, events, onDurable() {} })
+    const events = {
+      ...NO_EVENTS,
+      committedDivergence: (_replica: unknown, offset: number) => void reported.push(offset)
+    }
+    const following = new FollowerFetchState(replica, { leader: 2, leaderEpoch: 2, events, onDurable() {} })
     const result = { ...EMPTY_RESPONSE, highWatermark: 2, divergingEpoch: { epoch: 1, endOffset: 1 } }
     const step = following.accept(result)
     expect([step, reported, replica.log.logEndOffset]).toEqual(
@@ -201,13 +204,13 @@ test('records that are deleted before they fit in a response are out of range', 
   const leaderships = [0, 1].map(() => {
     const leadership = new Leadership(newReplica(clock).replica, 1)
     leadership.update(rolesOf([1]), hostOf(clock))
-    for (const value of ['a', 'b']) leadership.commitLater(leadership.appendOwn(batchOf(value)))
+    for (const value of ['a', 'b']) leadership.commitLater(leadership.appendInternal(batchOf(value)))
     return leadership
   })
   await settle()
   const sessions = served(clock, ...leaderships)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
-  const requested = new Following(newReplica(clock).replica, options).request(1 << 20)
+  const requested = new FollowerFetchState(newReplica(clock).replica, options).request(1 << 20)
   const first = await sendFetch(sessions, [requested, { ...requested, partition: 1 }], { maxBytes: 1 })
   expect(first.responses[0]?.partitions.map(({ partitionIndex }) => partitionIndex)).toEqual([0])
   leaderships[1]?.deleteRecordsBefore(2)
@@ -243,7 +246,7 @@ test('a waiter that arrives after the leadership has ended fails at once', () =>
     committed: () => void notified.push('committed'),
     failed: (error: string) => void notified.push(error)
   }
-  const appended = leadership.appendOwn(batchOf('a'))
+  const appended = leadership.appendInternal(batchOf('a'))
   leadership.whenCommitted(appended, 1_000, waiter)
   leadership.end('NOT_LEADER_OR_FOLLOWER')
   leadership.whenCommitted(appended, 1_000, waiter)
@@ -256,18 +259,18 @@ test('a waiter that arrives after the leadership has ended fails at once', () =>
 test('the leader verifies a batch that it has just written as soon as a follower rejects it', async () => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
-  withRoles(replica, { isAlone: false })
+  withRoles(replica, { isSoleReplica: false })
   replica.watchCorruption()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
   const sessions = served(clock, leadership)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
-  const following = new Following(newReplica(clock).replica, options)
-  leadership.commitLater(leadership.appendOwn(batchOf('a'.repeat(100))))
+  const following = new FollowerFetchState(newReplica(clock).replica, options)
+  leadership.commitLater(leadership.appendInternal(batchOf('a'.repeat(100))))
   await settle()
   disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, 100, 0)
   const response = await sendFetch(sessions, [following.request(1 << 20)])
-  expect([following.accept(responseIn(response) ?? EMPTY_RESPONSE), replica.isDamaged]).toEqual(['later', false])
+  expect([following.accept(responseIn(response) ?? EMPTY_RESPONSE), replica.needsRepair]).toEqual(['later', false])
   const { sessionId = 0 } = response
   await expect(sendFetch(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1 })).rejects.toThrow(
     LogCorrupt
@@ -284,7 +287,7 @@ test('a follower is active until its last request, plus the time to receive the 
   expect(activity()).toEqual([false, false, false])
   await sendFetch(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, false, false])
-  leadership.appendOwn(batchOf('a'.repeat(2_000)))
+  leadership.appendInternal(batchOf('a'.repeat(2_000)))
   await sendFetch(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, true, false])
 })
@@ -300,7 +303,7 @@ test.each([
     alterIsr: ({ isr }) => new Promise(() => void proposed.push(isr.map(({ brokerId }) => brokerId)))
   })
   leadership.update(rolesOf([1, 2, 3]), host)
-  leadership.appendOwn(batchOf('a'))
+  leadership.appendInternal(batchOf('a'))
   leadership.replica.log.requestSync()
   await settle()
   const sessions = served(clock, leadership)
@@ -317,7 +320,7 @@ test.each([
 test('a session that closes reports no partition as a success', async () => {
   const { leadership, sessions, following } = setup()
   const parked = sendFetch(sessions, [following.request(1_000)], { maxWaitMs: 500 })
-  leadership.appendOwn(batchOf('a'))
+  leadership.appendInternal(batchOf('a'))
   sessions.close()
   expect((await parked).responses).toEqual([])
 })
@@ -328,11 +331,11 @@ test.each([
 ])('a flipped bit in the base offset of the $batch batch of a response is not taken for a gap', async each => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
-  withRoles(replica, { isAlone: false })
+  withRoles(replica, { isSoleReplica: false })
   replica.watchCorruption()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
-  for (const value of 'abcde') leadership.appendOwn(batchOf(value))
+  for (const value of 'abcde') leadership.appendInternal(batchOf(value))
   // The offset stays within the segment, or the leader would reject the first request already.
   disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + 7, 1)
   const { following, follower } = setup()
@@ -345,5 +348,5 @@ test.each([
     sessionEpoch: 1
   })
   await expect(retry).rejects.toThrow(LogCorrupt)
-  expect(replica.isDamaged).toBe(true)
+  expect(replica.needsRepair).toBe(true)
 })

@@ -20,7 +20,7 @@ test('a follower whose disk is full leaves the ISR quickly, unless the disk of t
       disks: { isFull: brokerId => full.has(brokerId), report: unused }
     },
     probe: SILENT_REPLICATION_PROBE,
-    events: { truncated() {}, contradicted() {}, refused() {}, unreadable() {}, damaged() {} }
+    events: { truncated() {}, committedDivergence() {}, invalidBatch() {}, unreadable() {}, corrupt() {} }
   })
   expect(replication.lagMsMax(2)).toBe(30_000)
   full.add(2)

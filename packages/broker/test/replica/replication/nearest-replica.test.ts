@@ -2,7 +2,7 @@ import { Errors, type FetchRequest, type FetchResponse, type Input } from '@stre
 import { countRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { type FetchDependencies, fetchHandler } from '../../../src/handlers/01-fetch.ts'
-import { ParkedFetches } from '../../../src/replica/fetch-watchers.ts'
+import { DelayedFetches } from '../../../src/replica/fetch-watchers.ts'
 import { FollowerReader, nearestReplica } from '../../../src/replica/follower-reader.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
@@ -25,7 +25,7 @@ async function fetched(
     partitions: { nameOf: () => 't', ...partitions } as FetchDependencies['partitions'],
     probe: SILENT_PARTITION_PROBE,
     clock,
-    parked: new ParkedFetches(),
+    parked: new DelayedFetches(),
     bytesMax: () => 1 << 20,
     nearest: nearestReplica(BROKERS, 1),
     onStorageError() {}
@@ -71,7 +71,7 @@ test('a consumer is sent to the in-sync replica in its rack with the highest log
   const clock = new ManualClock()
   const leader = new Leadership(newReplica(clock).replica, 1)
   leader.update(rolesOf([1, 2, 3]), hostOf(clock))
-  for (let i = 0; i < 3; i++) leader.commitLater(leader.appendOwn(batchOf('a')))
+  for (let i = 0; i < 3; i++) leader.commitLater(leader.appendInternal(batchOf('a')))
   leader.onFollowerFetch({ brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }, 1)
   leader.onFollowerFetch({ brokerId: 3, brokerEpoch: 1, lastContactMs: 0 }, 2)
   const requested = async (rack: string) => (await fetched({ leader: () => leader }, rack))?.preferredReadReplica ?? -1
@@ -83,12 +83,12 @@ test('a consumer is sent to the in-sync replica in its rack with the highest log
 test('a follower serves committed records, and only to consumers that request the nearest replica', async () => {
   const { replica } = newReplica()
   const first = new Leadership(replica, 1)
-  for (let i = 0; i < 3; i++) first.appendOwn(batchOf('a'))
+  for (let i = 0; i < 3; i++) first.appendInternal(batchOf('a'))
   first.end('NOT_LEADER_OR_FOLLOWER')
   const copy = new FollowerReader(replica)
-  const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER' as const, copy: () => copy }
+  const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER' as const, followerReader: () => copy }
   const waiting = fetched(partitions, 'b', 500)
-  replica.commitFollowed(2)
+  replica.updateHighWatermark(2)
   const result = await waiting
   expect([countRecords(result?.records as Buffer), result?.highWatermark]).toEqual([2, 2])
   expect((await fetched(partitions, ''))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)

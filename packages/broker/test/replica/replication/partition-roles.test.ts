@@ -6,7 +6,7 @@ import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.
 import { RemoteTable } from '../../../src/metadata/remote-table.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
-import { PartitionSet, type ReplicationHost } from '../../../src/replica/replica-manager.ts'
+import { ReplicaManager, type ReplicationHost } from '../../../src/replica/replica-manager.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import { batchOf, hostOf, settle, TOPIC_ID } from './replicas.ts'
 
@@ -23,7 +23,7 @@ function openSet(disk = new MemoryDisk()) {
   }
   const directory = LogDirectory.open(disk, '/data')
   const state = new DirectoryState(directory.path, directory.ballast)
-  const partitions = new PartitionSet({
+  const partitions = new ReplicaManager({
     disk,
     clock,
     nodeId: 1,
@@ -77,7 +77,7 @@ test('a replica becomes leader or follower, or is removed, once for each epoch i
   const first = partitions.leader('t', 0)
   expect([become({ isr: [1] }), partitions.leader('t', 0)]).toEqual([[], first])
   expect([become({ leader: 2, leaderEpoch: 2 }), leader()]).toEqual([['follow 2 in 2'], 'NOT_LEADER_OR_FOLLOWER'])
-  expect(typeof partitions.copy('t', 0, 2)).toBe('object')
+  expect(typeof partitions.followerReader('t', 0, 2)).toBe('object')
   expect([become({ leader: -1, leaderEpoch: 2 }), leader()]).toEqual([['unfollow'], 'NOT_LEADER_OR_FOLLOWER'])
   expect([become({ leaderEpoch: 3 }), leader()]).toEqual([['unfollow'], 3])
   become({ leader: 2, leaderEpoch: 4, uncleanEpoch: 4 })
@@ -97,7 +97,7 @@ test('a corrupt replica is reset, but only after it has left the ISR', async () 
   if (typeof leadership === 'string') throw new Error(leadership)
   // Too large for the journal, which would repair the corruption.
   const values = ['a', 'b', 'c'].map(value => value.repeat(20_000))
-  for (const value of values) leadership.commitLater(leadership.appendOwn(batchOf(value)))
+  for (const value of values) leadership.commitLater(leadership.appendInternal(batchOf(value)))
   await settle()
   disk.kill()
   // The magic byte of the second batch.
@@ -117,11 +117,11 @@ test('a replica that could not be opened on a full disk gets its current role on
   expect(become({ leader: 2, leaderEpoch: 2 })).toEqual([])
   isRoomAgain()
   partitions.retryOffline()
-  expect([leader(), typeof partitions.copy('t', 0, 2)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'object'])
+  expect([leader(), typeof partitions.followerReader('t', 0, 2)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'object'])
 })
 
 test('a leader has no reader for consumers that fetch from a follower', () => {
   const { partitions, become } = openSet()
   become({})
-  expect(partitions.copy('t', 0)).toBe('NOT_LEADER_OR_FOLLOWER')
+  expect(partitions.followerReader('t', 0)).toBe('NOT_LEADER_OR_FOLLOWER')
 })

@@ -92,12 +92,12 @@ test.each<[string, ReplicaRoles, boolean, number]>([
   ['is in the ISR', rolesOf([1, 2]), false, 0],
   ['is in the ELR', { ...rolesOf([1]), eligible: [2] }, false, 0],
   ['may have what its corrupt leader lacks', rolesOf([1]), true, 0]
-])('the purge limit after the wait, with a follower that %s', (_, roles, isDamaged, limit) => {
+])('the purge limit after the wait, with a follower that %s', (_, roles, needsRepair, limit) => {
   const clock = new ManualClock()
   const host = hostOf(clock, { purgeWaitMsMax: () => WAIT_MS })
   const tracker = new IsrTracker(roles, { host, topicId: TOPIC_ID, index: 0, startOffset: 0, onChange() {} })
   clock.advance(2 * WAIT_MS)
-  tracker.tick({ logEndOffset: 10, highWatermark: 10, isDamaged })
+  tracker.tick({ logEndOffset: 10, highWatermark: 10, needsRepair })
   expect(tracker.replicatedOffset(10)).toBe(limit)
 })
 

@@ -19,7 +19,7 @@ import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
-export const NO_EVENTS: FollowerEvents = { truncated() {}, contradicted() {}, refused() {} }
+export const NO_EVENTS: FollowerEvents = { truncated() {}, committedDivergence() {}, invalidBatch() {} }
 
 export function newReplica(clock = new ManualClock(), settings: Partial<typeof TOPIC_DEFAULTS> = {}) {
   const disk = new MemoryDisk()
@@ -53,7 +53,7 @@ export function reopened(
     settings: { ...TOPIC_DEFAULTS, ...settings },
     clock,
     probe: SILENT_PARTITION_PROBE.forTopic('t'),
-    directory: new DirectoryState('/data', { give: () => false } as never),
+    directory: new DirectoryState('/data', { release: () => false } as never),
     committedOffset
   })
 }
@@ -61,9 +61,9 @@ export function reopened(
 /** Applies metadata that changes the given properties of `replica`, as the leader on broker 1. */
 export function withRoles(
   replica: Replica,
-  roles: Partial<Pick<Replica, 'isAlone' | 'isInIsr' | 'isAdding' | 'uncleanEpoch'>>
+  roles: Partial<Pick<Replica, 'isSoleReplica' | 'isInIsr' | 'isAdding' | 'uncleanEpoch'>>
 ): Replica {
-  const replicas = (roles.isAlone ?? replica.isAlone) ? [1] : [1, 2]
+  const replicas = (roles.isSoleReplica ?? replica.isSoleReplica) ? [1] : [1, 2]
   const isr = (roles.isInIsr ?? replica.isInIsr) ? [1] : []
   const adding = (roles.isAdding ?? replica.isAdding) ? [1] : []
   const { uncleanEpoch = replica.uncleanEpoch } = roles

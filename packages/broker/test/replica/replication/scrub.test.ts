@@ -21,7 +21,7 @@ function setUp(sizes: readonly number[], { readMs = 0, startMs = 0 } = {}) {
   const seen = { finished: [] as number[], bytes: 0, share: 0, overdueMs: 0 }
   const replicas = sizes.map((sizeBytes, index) => ({
     isClosed: false,
-    isAlone: false,
+    isSoleReplica: false,
     directory: { isStalled: false },
     log: {
       sizeBytes,
@@ -87,7 +87,7 @@ test.each([5, 200])('with reads of %i ms it blocks a tenth of the time, and repo
 
 test('it does not read from a stalled disk, a removed replica or a sole one', () => {
   const { seen, replicas, run } = setUp([MIB, MIB, MIB])
-  Object.assign(replicas[0] ?? {}, { isAlone: true })
+  Object.assign(replicas[0] ?? {}, { isSoleReplica: true })
   for (const { directory } of replicas) directory.isStalled = true
   run(5_000)
   expect(seen.bytes).toBe(0)

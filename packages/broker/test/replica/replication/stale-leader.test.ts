@@ -112,7 +112,7 @@ describe.each(Object.entries(CONFIRMATIONS))(
 test('a follower sends a consumer to the leader unless its offset was deleted', async () => {
   const clock = new ManualClock()
   const copy = new FollowerReader(newReplica(clock).replica)
-  const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', copy: () => copy }
+  const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', followerReader: () => copy }
   const handler = fetchHandler({ partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000 } as never)
   const response = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
   expect(lastOf(response)?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)

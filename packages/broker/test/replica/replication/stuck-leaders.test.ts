@@ -54,7 +54,7 @@ test('the wait before a leader yields doubles up to a minute until a record is c
   const batch = batchOf('a')
   stampOffsetAndEpoch(batch, 0, 0, 7)
   replica.appendAsFollower(batch, 7)
-  replica.commitFollowed(1)
+  replica.updateHighWatermark(1)
   expect(lead()).toBe(2_000)
 })
 

@@ -5,7 +5,7 @@ import { stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
 import type { IsrProposal, IsrResponse, ReplicaRoles } from '../../../src/replica/isr-tracker.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
-import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { ReplicaRepair } from '../../../src/replica/replication/replica-repair.ts'
 import {
   batchOf,
@@ -31,7 +31,7 @@ function replicaWith(startOffset: number, highWatermark: number, endOffset: numb
     stampOffsetAndEpoch(records, 0, offset, 1)
     replica.appendAsFollower(records, 1)
   }
-  replica.commitFollowed(highWatermark)
+  replica.updateHighWatermark(highWatermark)
   replica.moveLogStart(startOffset)
   return replica
 }
@@ -47,7 +47,7 @@ function lead(replica: Replica, roles: ReplicaRoles = rolesOf([1, 3])) {
 }
 
 const followingOf = (replica: Replica) =>
-  new Following(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
+  new FollowerFetchState(replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} })
 
 /** Broker 2 sends three fetches to broker 1. */
 async function follow(leader: Replica, follower: Replica, roles?: ReplicaRoles) {
@@ -61,7 +61,7 @@ async function follow(leader: Replica, follower: Replica, roles?: ReplicaRoles) 
 }
 
 function withdraw(replica: Replica): Replica {
-  replica.damaged(new Error('CRC mismatch'), replica.log.logEndOffset)
+  replica.markCorrupt(new Error('CRC mismatch'), replica.log.logEndOffset)
   replica.beginWithdrawal()
   return replica
 }
@@ -125,7 +125,7 @@ test('a follower whose unfinished copy will be dropped joins the ISR only after 
 test('a withdrawal is final, even if the corrupt records are deleted', () => {
   const replica = withdraw(replicaWith(0, 2, 2))
   replica.moveLogStart(2)
-  expect([replica.isDamaged, replica.needsResync]).toEqual([false, true])
+  expect([replica.needsRepair, replica.needsResync]).toEqual([false, true])
 })
 
 test.each([
@@ -136,7 +136,7 @@ test.each([
   const image = { ...rolesOf([1, 2]), index: 0, directories: [] }
   const { promise, resolve } = Promise.withResolvers<IsrResponse>()
   const partitions = {
-    damaged: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
+    corruptPartitions: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
     resetCorruptReplicas() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }

@@ -3,9 +3,9 @@ import {
   type AclRule,
   Authorizer,
   type Operation,
+  type RequestOrigin,
   type ResourceType,
-  RuleSet,
-  type Subject
+  RuleSet
 } from '@streambus/admin/acl'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -27,7 +27,7 @@ const anyRule: fc.Arbitrary<AclRule> = fc.record({
 })
 
 interface AuthorizationRequest {
-  readonly subject: Subject
+  readonly subject: RequestOrigin
   readonly operation: Operation
   readonly type: ResourceType
   readonly name: string

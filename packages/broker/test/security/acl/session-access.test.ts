@@ -1,6 +1,6 @@
 import { type AclRule, Authorizer, RuleSet } from '@streambus/admin/acl'
 import { expect, test } from 'vitest'
-import { accessBy } from '../../../src/security/acl/session-access.ts'
+import { sessionAccessFactory } from '../../../src/security/acl/session-access.ts'
 import type { Session } from '../../../src/security/session.ts'
 
 const READ_T: AclRule = {
@@ -16,7 +16,7 @@ const READ_T: AclRule = {
 function open() {
   const rules = new RuleSet()
   const asked: string[] = []
-  const accessOf = accessBy(new Authorizer({ rules, superUsers: new Set(), allowsUnruled: false }), {
+  const accessOf = sessionAccessFactory(new Authorizer({ rules, superUsers: new Set(), allowsUnruled: false }), {
     decided: ({ session, operation, name, decision }) =>
       void asked.push(`${session.principal} ${operation} ${name} ${decision.isAllowed}`)
   })

@@ -2,16 +2,16 @@ import { ManualClock } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
-import { Repetitions } from '../../../src/security/audit/repetitions.ts'
+import { EventAggregator } from '../../../src/security/audit/repetitions.ts'
 
 const MINUTE_MS = 60_000
 
-function setup(limits = { tellMax: 20, alikeMax: 5 }) {
+function setup(limits = { distinctMax: 20, perGroupMax: 5 }) {
   const clock = new ManualClock()
   const lines: AuditFields[] = []
-  const repetitions = new Repetitions((event, _outcome, fields) => lines.push({ event, ...fields }), clock, limits)
+  const repetitions = new EventAggregator((event, _outcome, fields) => lines.push({ event, ...fields }), clock, limits)
   const attempt = (host: string, name: string, user: string | null = null): void =>
-    repetitions.note('login', 'denied', { common: { host }, own: { name }, id: { id: 1 }, user })
+    repetitions.record('login', 'denied', { common: { host }, own: { name }, id: { id: 1 }, user })
   return { clock, lines, repetitions, attempt }
 }
 
@@ -62,7 +62,7 @@ test('every occurrence is logged or counted, and nothing is retained after a qui
   const step = fc.record({ host: fc.nat(6), name: fc.nat(6), isUser: fc.boolean(), waitMs: fc.nat(MINUTE_MS) })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
-      const { clock, lines, attempt } = setup({ tellMax: 4, alikeMax: 2 })
+      const { clock, lines, attempt } = setup({ distinctMax: 4, perGroupMax: 2 })
       for (const { host, name, isUser, waitMs } of steps) {
         attempt(`${host}`, `${name}`, isUser ? `${name}` : null)
         clock.advance(waitMs)

@@ -1,19 +1,19 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { Authentication, type SaslRules } from '../../../src/security/sasl/authentication.ts'
-import { AuthenticationError, type Conversation } from '../../../src/security/sasl/mechanism.ts'
+import { Authentication, type SaslConfig } from '../../../src/security/sasl/authentication.ts'
+import { AuthenticationError, type SaslServer } from '../../../src/security/sasl/mechanism.ts'
 
 const [METADATA, API_VERSIONS, HANDSHAKE, AUTHENTICATE] = [3, 18, 17, 36] as const
 
 /** A mechanism whose token is the username. It rejects `wrong`. */
-const byName: Conversation = {
+const byName: SaslServer = {
   next(token) {
     if (String(token) === 'wrong') throw new AuthenticationError('bad_credentials', 'no')
     return { reply: Buffer.alloc(0), authenticated: { user: String(token), expiresAtMs: null } }
   }
 }
 
-function begun(rules: Partial<SaslRules> = {}) {
+function begun(rules: Partial<SaslConfig> = {}) {
   const clock = new ManualClock()
   const principals: string[] = []
   const events: string[] = []
@@ -28,11 +28,12 @@ function begun(rules: Partial<SaslRules> = {}) {
     },
     clock,
     probe: {
-      succeeded: (mechanism, user, { isAgain }) => void events.push(`${mechanism} ${user} ${isAgain}`),
+      succeeded: (mechanism, user, { isReauthentication }) =>
+        void events.push(`${mechanism} ${user} ${isReauthentication}`),
       failed: (mechanism, { reason }) => void events.push(`${mechanism} ${reason}`),
       expired: () => void events.push('expired')
     },
-    onProved: principal => void principals.push(principal)
+    onAuthenticated: principal => void principals.push(principal)
   })
   const logIn = (name: string, mechanism = 'PLAIN') => {
     expect(authentication.choose(mechanism, 1)).toBe('chosen')

@@ -1,7 +1,7 @@
 import { createLocalJWKSet, exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import { beforeAll, expect, test } from 'vitest'
 import { oauthBearer } from '../../../src/security/sasl/oauth-bearer.ts'
-import { verifierWith } from '../../../src/security/sasl/verify-token.ts'
+import { createTokenVerifier } from '../../../src/security/sasl/verify-token.ts'
 
 const RULES = { issuer: 'https://issuer.test', audience: ['kafka'], nameClaim: 'sub', skewSeconds: 5 }
 const NOW = Math.floor(Date.now() / 1000)
@@ -28,7 +28,7 @@ const sign = (changed: Claims = {}, { privateKey } = issuer): Promise<string> =>
 
 async function logIn(token: string, flag = 'n') {
   const keys = createLocalJWKSet({ keys: [{ ...(await exportJWK(issuer.publicKey)), kid: 'k', alg: 'ES256' }] })
-  const conversation = oauthBearer(verifierWith(keys, RULES))
+  const conversation = oauthBearer(createTokenVerifier(keys, RULES))
   const step = await conversation.next(Buffer.from(`${flag},,\x01auth=Bearer ${token}\x01\x01`))
   // A rejected client gets an error challenge, and its reply ends the exchange.
   return step.authenticated === null ? conversation.next(Buffer.from('\x01')) : step

@@ -1,6 +1,6 @@
 // A SCRAM client for testing the server.
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
-import type { Conversation, SaslStep } from '../../../src/security/sasl/mechanism.ts'
+import type { SaslServer, SaslStep } from '../../../src/security/sasl/mechanism.ts'
 
 export interface Login {
   readonly user: string
@@ -18,7 +18,7 @@ const escaped = (name: string): string => name.replaceAll('=', '=3D').replaceAll
 
 /** Throws the server's AuthenticationError. */
 export async function login(
-  conversation: Conversation,
+  conversation: SaslServer,
   options: Login
 ): Promise<SaslStep & { readonly isServerRight: boolean }> {
   const { user, password, hash, header = 'n,,', nonce = 'abc', repeatsNonce = false, change = text => text } = options

@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import tls from 'node:tls'
 import type { Clock } from '@streambus/base'
-import { type CertificateWish, makeCertificate } from '@streambus/base/certificates'
+import { type CertificateOptions, makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
 import { metadataApi } from '@streambus/protocol'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
@@ -33,7 +33,7 @@ const tenSecondsLater = (): void => {
 }
 
 /** Replaces the old file, as tools that renew certificates do. */
-function installCertificate(wish: Partial<CertificateWish> = {}): void {
+function installCertificate(wish: Partial<CertificateOptions> = {}): void {
   const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
   replace(own.key + own.certificate)
 }

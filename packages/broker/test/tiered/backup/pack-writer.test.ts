@@ -13,7 +13,7 @@ function soleReplica(storedEpoch = 0) {
   const leadership = new Leadership(replica, storedEpoch)
   const batch = batchOf('value')
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
-  for (let count = 0; count < 30; count++) leadership.appendOwn(batch)
+  for (let count = 0; count < 30; count++) leadership.appendInternal(batch)
   replica.pinForBackup(new Pin('attempt', replica, 0))
   const partitions = { leaderById: () => leadership }
   const options = { clock, partitions, store: { put: async () => {} }, attemptId: 'attempt', keys: ['pack'] }

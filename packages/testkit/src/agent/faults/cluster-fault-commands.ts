@@ -108,7 +108,7 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
     },
     isCoordinator: async ({ type, key }) => parts().coordinators[type].runtime.shardOf(key) !== null,
     startRebalance: groupId =>
-      parts().coordinators.groups.runtime.decide<'no-members' | 'share' | 'classic' | { epoch: number }>(
+      parts().coordinators.groups.runtime.execute<'no-members' | 'share' | 'classic' | { epoch: number }>(
         groupId,
         (shard, nowMs) => {
           const group = shard.find(groupId)
@@ -130,7 +130,7 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
         }
       ),
     finishRebalance: (groupId, epoch, isForced) =>
-      parts().coordinators.groups.runtime.decide<boolean>(groupId, shard => {
+      parts().coordinators.groups.runtime.execute<boolean>(groupId, shard => {
         const group = shard.find(groupId)
         if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], response: true }
         // A static member that has left, with a negative epoch, sends no heartbeats.

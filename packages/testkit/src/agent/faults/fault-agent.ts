@@ -1,6 +1,6 @@
 // The hooks and commands through which one broker applies the faults that the test process has armed.
 import type { Clock } from '@streambus/base'
-import { type Broker, type Config, type TestHooks, Unanswered } from '@streambus/broker'
+import { type Broker, type Config, NoResponse, type TestHooks } from '@streambus/broker'
 import { canReach, type FaultHost, type FaultState } from '../../faults/fault-state.ts'
 import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
 import type { Struct } from './api-shapes.ts'
@@ -29,7 +29,7 @@ export class FaultAgent {
       const { brokerId = null } = context.session
       if (brokerId === null) return this.#requests.handle(handler, request as Struct, context)
       const isReachable = this.#links.admitFollower(brokerId, context.exchange)
-      return isReachable ? handler.handle(request, context) : new Unanswered({ responses: [] }, false)
+      return isReachable ? handler.handle(request, context) : new NoResponse({ responses: [] }, false)
     },
     disk: disk => this.#disk.wrap(disk),
     sockets: sockets => this.#links.wrap(sockets),

@@ -1,10 +1,10 @@
 // Rejects a request, or one of its topics, with an injected error. The rejected part never reaches the handler.
-import { type Answer, Encoded, Unanswered } from '@streambus/broker'
+import { EncodedResponse, type HandlerResponse, NoResponse } from '@streambus/broker'
 import { type AnyApi, metadataApi, shareAcknowledgeApi, shareFetchApi } from '@streambus/protocol'
 import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
 import { errorResponse, type Failure, isTopicError } from './error-response.ts'
 
-export type Serve = (request: Struct) => Promise<Answer<object>>
+export type Serve = (request: Struct) => Promise<HandlerResponse<object>>
 
 export interface Injection extends Omit<Failure, 'isPerTopic'> {
   /** Undefined: the whole request fails. */
@@ -18,14 +18,18 @@ export function canInjectError(request: Struct, { api, version, error }: Omit<Fa
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
 }
 
-export async function injectError(request: Struct, injection: Injection, serve: Serve): Promise<Answer<object>> {
+export async function injectError(
+  request: Struct,
+  injection: Injection,
+  serve: Serve
+): Promise<HandlerResponse<object>> {
   const body = await responseOf(request, injection, serve)
   // A producer with acks=0 learns of an error only from the closed connection.
-  return request['acks'] === 0 ? new Unanswered(body, true) : body
+  return request['acks'] === 0 ? new NoResponse(body, true) : body
 }
 
-export function bodyOf(response: Answer<object>): Struct {
-  return (response instanceof Encoded || response instanceof Unanswered ? response.body : response) as Struct
+export function bodyOf(response: HandlerResponse<object>): Struct {
+  return (response instanceof EncodedResponse || response instanceof NoResponse ? response.body : response) as Struct
 }
 
 async function responseOf(request: Struct, injection: Injection, serve: Serve): Promise<Struct> {

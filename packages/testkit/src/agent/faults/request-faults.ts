@@ -1,6 +1,6 @@
 // Logs each client request, and applies the faults that match it.
 import type { Clock } from '@streambus/base'
-import { type Answer, type HookContext, type HookedHandler, Unanswered } from '@streambus/broker'
+import { type HandlerResponse, type HookContext, type HookedHandler, NoResponse } from '@streambus/broker'
 import { type FetchRequest, fetchApi, type ProduceRequest, produceApi } from '@streambus/protocol'
 import type { ApiName } from '../../faults/api-names.ts'
 import { type FaultHost, matches, type Rule } from '../../faults/fault-state.ts'
@@ -50,7 +50,11 @@ export class RequestFaults {
     this.#options = options
   }
 
-  handle(handler: HookedHandler, request: Struct, context: HookContext): Answer<object> | Promise<Answer<object>> {
+  handle(
+    handler: HookedHandler,
+    request: Struct,
+    context: HookContext
+  ): HandlerResponse<object> | Promise<HandlerResponse<object>> {
     // Connection 0 is the broker's own: the console, `apply` and the agent.
     if (context.session.connectionId === 0 || context.clientId === TESTKIT_CLIENT_ID) {
       return handler.handle(request, context)
@@ -115,7 +119,7 @@ export class RequestFaults {
     }
   }
 
-  async #affect(call: Call, entry: Entry, matching: readonly Rule[]): Promise<Answer<object>> {
+  async #affect(call: Call, entry: Entry, matching: readonly Rule[]): Promise<HandlerResponse<object>> {
     const { context } = call
     const ids = matching.map(({ id }) => id)
     // This fails only if the test process is gone, and its faults with it.
@@ -128,10 +132,13 @@ export class RequestFaults {
     }
     if (!entry.faults.includes('disconnect') && !entry.faults.includes('dropResponse')) return response
     context.exchange.close('policy', 'a fault of the testkit closed the connection')
-    return new Unanswered(bodyOf(response), false)
+    return new NoResponse(bodyOf(response), false)
   }
 
-  async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Answer<object>> {
+  async #respond(
+    { handler, request, failing, context }: Call,
+    rules: readonly Rule[]
+  ): Promise<HandlerResponse<object>> {
     const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {

@@ -121,8 +121,19 @@ function changesOf(broker: WatchedBroker, command: Command, records: readonly Me
       )
       const rule = (condition: boolean, invariant: string, what: string): void =>
         holds(condition, invariant, () => `${what}: ${JSON.stringify({ command, topic: topic.name, before, after })}`)
-      const mayForget = topic.configs.get('flush.policy') === 'os'
-      changes.set(key, { command, proposals, topic, before, after, brokers, isLive, comparesLogs, mayForget, rule })
+      const mayLoseUnflushed = topic.configs.get('flush.policy') === 'os'
+      changes.set(key, {
+        command,
+        proposals,
+        topic,
+        before,
+        after,
+        brokers,
+        isLive,
+        comparesLogs,
+        mayLoseUnflushed,
+        rule
+      })
     }
   }
   return changes

@@ -17,7 +17,7 @@ export function watchReports({ replication, oracle, machine, check }: WatchedBro
 }
 
 export function checkElection(broker: WatchedBroker, change: Change, reports: ReadonlyMap<number, LogReport>): void {
-  const { before, after, topic, mayForget } = change
+  const { before, after, topic, mayLoseUnflushed } = change
   const { replicas, eligible = [], unverified = [], adding = [] } = before
   const rule = (condition: boolean, what: string): void =>
     change.rule(condition, 'ELECTION', condition ? '' : `${what}, with the reports ${JSON.stringify([...reports])}`)
@@ -36,7 +36,7 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const history = broker.oracle.find(topic.id, before.index)
   const isShort = (id: number): boolean => (reports.get(id)?.endOffset ?? 0) < (history?.requiredEnd(before) ?? 0)
   rule(!proven.some(isShort), 'a log that has lost committed records counts as verified')
-  const isCompared = eligible.filter(isKnown).length >= Math.max(2, mayForget ? eligible.length : 0)
+  const isCompared = eligible.filter(isKnown).length >= Math.max(2, mayLoseUnflushed ? eligible.length : 0)
   const isSafe =
     intact.length > 0 &&
     (isProven || isCompared || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))

@@ -1,6 +1,6 @@
 // The rules for a broker's connections to its leaders: their sessions, their timeouts, and the pace of new replicas.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import type { Following, LeaderLink } from '../../../broker-parts.ts'
+import type { FollowerFetchState, LeaderLink } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import { THROTTLED_BYTES_PER_SECOND } from '../plan.ts'
@@ -23,10 +23,10 @@ interface LinkState {
 
 export class FetcherRules {
   readonly #broker: WatchedBroker
-  readonly #followed = new Map<string, Following>()
+  readonly #followed = new Map<string, FollowerFetchState>()
   readonly #links = new Map<LeaderLink, LinkState>()
   /** When the throttle allows the next request of a new replica. */
-  readonly #dueMs = new WeakMap<Following, number>()
+  readonly #dueMs = new WeakMap<FollowerFetchState, number>()
   /** By leader, the responses that have measured the connection, because they left a new replica behind. */
   readonly #measurements = new Map<number, number>()
 
@@ -35,7 +35,7 @@ export class FetcherRules {
     this.#tick()
   }
 
-  added(following: Following): void {
+  added(following: FollowerFetchState): void {
     const { replica, leader } = following
     this.#followed.set(keyOf(replica), following)
     intercept(following, 'end', end => {
@@ -112,7 +112,7 @@ export class FetcherRules {
       this.#rule(this.#followed.get(key)?.leader === leader, 'keeps a partition in a session that it does not follow')
   }
 
-  #checkPace(following: Following, bytesMax: number): void {
+  #checkPace(following: FollowerFetchState, bytesMax: number): void {
     const { leader } = following
     this.#rule(this.#nowMs >= (this.#dueMs.get(following) ?? 0), 'exceeds the throttle')
     const delaysWrites =
@@ -127,6 +127,6 @@ export class FetcherRules {
   }
 }
 
-function isNew({ replica }: Following): boolean {
+function isNew({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
 }

@@ -1,6 +1,6 @@
 // The rules for a follower in one leader epoch: what it requests, and what a response may do to its log.
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
-import type { Following } from '../../../broker-parts.ts'
+import type { FollowerFetchState } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FollowedPartition, FollowStep, LeaderResponse, Replica } from '../../parts.ts'
@@ -27,7 +27,7 @@ export class FollowerRules {
   readonly #replica: Replica
   #requested: FollowedPartition | null = null
 
-  constructor(broker: WatchedBroker, following: Following, initial: InitialState) {
+  constructor(broker: WatchedBroker, following: FollowerFetchState, initial: InitialState) {
     const { replica, isWithdrawn } = following
     this.#broker = broker
     this.#replica = replica

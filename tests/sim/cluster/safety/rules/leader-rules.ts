@@ -178,7 +178,7 @@ export class LeaderRules {
       const isLate = lagMs > replication.lagMsMax(id) + SLACK_MS || this.#stuck.isOverdue(id)
       const isOut = isLate || (offset >= 0 && offset < replica.highWatermark)
       this.#rule(!isFree || !isOut || !inSync.members.includes(id), 'PROPOSAL', `keeps ${nameOf(id)} in the ISR`)
-      const hasPurgeWaitExpired = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.isDamaged
+      const hasPurgeWaitExpired = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.needsRepair
       const isAwaited = !hasPurgeWaitExpired || inSync.electableFollowers.includes(id)
       const isHeld = !isAwaited || replica.replicatedOffset <= Math.max(0, offset)
       this.#rule(isHeld, 'PURGE_LIMIT', `may remove tombstones that ${nameOf(id)} lacks`)

@@ -27,7 +27,7 @@ export interface Change {
   readonly isLive: (id: number) => boolean
   readonly comparesLogs: boolean
   /** `flush.policy=os` */
-  readonly mayForget: boolean
+  readonly mayLoseUnflushed: boolean
   /** Throws a Violation that describes the change, unless `condition` holds. */
   readonly rule: (condition: boolean, invariant: string, what: string) => void
 }
@@ -99,7 +99,14 @@ function checkEligible({ command, before, after, comparesLogs, rule }: Change): 
   rule(isKept || (mayRelease && after.isr.length > 0), 'ELR', 'a failed replica is released without its leader')
 }
 
-function checkRestart({ command: { registration }, before, after, comparesLogs, mayForget, rule }: Change): void {
+function checkRestart({
+  command: { registration },
+  before,
+  after,
+  comparesLogs,
+  mayLoseUnflushed,
+  rule
+}: Change): void {
   const { nodeId = -1, isClean = true, directoryIds } = registration ?? {}
   const { eligible = [], unverified = [] } = after
   const isInDoubt = (id: number): boolean =>
@@ -109,7 +116,7 @@ function checkRestart({ command: { registration }, before, after, comparesLogs, 
   if (!completeReplicas(before).includes(nodeId)) return
   const directory = before.directories?.[before.replicas.indexOf(nodeId)] ?? ''
   const hasLostDirectory = directory !== '' && directoryIds?.includes(directory) === false
-  const hasLostRecords = hasLostDirectory || (!isClean && mayForget && !comparesLogs)
+  const hasLostRecords = hasLostDirectory || (!isClean && mayLoseUnflushed && !comparesLogs)
   if (hasLostRecords && completeReplicas(before).length > 1)
     rule(!eligible.includes(nodeId), 'ELR', 'a replica that has lost records stays eligible')
   else if (comparesLogs || after.isr.length === 0)

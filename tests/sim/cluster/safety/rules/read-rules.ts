@@ -10,7 +10,7 @@ export function watchLostRanges({ replication, machine, check }: WatchedBroker):
   const checked = new WeakSet<Replica>()
   intercept(replication, 'unfollow', (unfollow, replica) => {
     unfollow(replica)
-    const { log, topic, index, isAlone, isClosed: isGone, isDamaged } = replica
+    const { log, topic, index, isSoleReplica: isAlone, isClosed: isGone, needsRepair: isDamaged } = replica
     if (checked.has(replica) || isAlone || isGone || !isDamaged || log.lostRanges.length === 0) return
     checked.add(replica)
     check(() => {

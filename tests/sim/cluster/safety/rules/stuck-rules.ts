@@ -72,10 +72,10 @@ export class StuckRules {
     const nowMs = this.#nowMs + SLACK_MS
     const live = (inSync?.followerIds ?? []).filter(id => isLive(this.#broker, id))
     const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
-    const isUnable = replica.isDamaged || machine.hasDiskErrors || fetching.length + 1 < minInSync
+    const isUnable = replica.needsRepair || machine.hasDiskErrors || fetching.length + 1 < minInSync
     this.#rule(isUnable, 'yields although it can serve')
     this.#rule(
-      live.length >= (replica.isDamaged ? 1 : minInSync),
+      live.length >= (replica.needsRepair ? 1 : minInSync),
 
       'yields although no other leader could commit'
     )
@@ -108,7 +108,7 @@ export class StuckRules {
   #checkLeader({ size, electableFollowers, followerIds }: IsrTracker): void {
     const { replica, minInSync, isAppendFailing } = this.#leadership
     const live = followerIds.filter(id => isLive(this.#broker, id))
-    const isUnable = (replica.isDamaged && size < minInSync) || (isAppendFailing && live.length >= minInSync)
+    const isUnable = (replica.needsRepair && size < minInSync) || (isAppendFailing && live.length >= minInSync)
     const isDue = isUnable && !yielded.has(replica) && electableFollowers.some(id => live.includes(id))
     this.#unableReviews = isDue ? this.#unableReviews + 1 : 0
     this.#rule(this.#unableReviews <= REVIEWS_UNTIL_YIELD, 'does not yield although it cannot commit')

@@ -1,6 +1,6 @@
 // Applies the protocol rules to every broker process of a seed. A rule judges one decision of one broker,
 // so it finds a wrong decision without the further faults that would turn it into a lost record.
-import { Fetcher, type Following, Leadership } from '../../../broker-parts.ts'
+import { Fetcher, type FollowerFetchState, Leadership } from '../../../broker-parts.ts'
 import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
 import { watchController } from './controller-rules.ts'
@@ -19,7 +19,7 @@ const onLeadership = new WeakMap<object, (leadership: Leadership) => void>()
 /** By broker id, for its latest process. */
 const fetchers = new Map<number, FetcherRules>()
 /** Set while a broker begins to follow a leader. */
-let onFollowing: ((following: Following) => void) | null = null
+let onFollowing: ((following: FollowerFetchState) => void) | null = null
 
 /** For the processes that start from now on; null: they are not watched. */
 export function applyRules(context: Context | null): void {

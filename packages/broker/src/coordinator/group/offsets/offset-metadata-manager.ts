@@ -11,7 +11,7 @@ import type { PendingOffsets } from './pending-offsets.ts'
 import { Tombstones, tombstone } from './tombstones.ts'
 
 /** One partition of an offset commit. */
-export interface Commit {
+export interface PartitionCommit {
   readonly topic: string
   readonly topicId: string
   readonly partition: number
@@ -52,7 +52,7 @@ export class OffsetMetadataManager {
   /** Responds with one error code per partition. A `retentionMs` of −1 selects the broker's retention. */
   commit(
     groupId: string,
-    commits: readonly Commit[],
+    commits: readonly PartitionCommit[],
     of: { readonly validator: CommitPartitionValidator | null; readonly retentionMs: number; readonly nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
     const { settings, probe } = this.#options

@@ -13,7 +13,7 @@ export function shareStateHandlers(
 ): RpcHandlers<'loadShareState' | 'writeShareStates'> {
   const load = async (request: ShareLoad): Promise<ShareLoaded> => {
     const { groupId, topicId, partition, leaderEpoch } = request
-    const loaded = await runtime.decide(groupId, ({ share }) => {
+    const loaded = await runtime.execute(groupId, ({ share }) => {
       share.existing(groupId)
       const knownEpoch = image.topicById(topicId)?.partitions[partition]?.leaderEpoch ?? -1
       if (leaderEpoch >= knownEpoch) return share.states.load(request)
@@ -22,6 +22,6 @@ export function shareStateHandlers(
     return loaded ?? load(request)
   }
   const write = (request: ShareWrite): Promise<ErrorName> =>
-    runtime.decide(request.groupId, ({ share }) => share.states.write(request)).then(() => 'NONE', errorNameOf)
+    runtime.execute(request.groupId, ({ share }) => share.states.write(request)).then(() => 'NONE', errorNameOf)
   return { loadShareState: load, writeShareStates: writes => Promise.all(writes.map(write)) }
 }

@@ -65,7 +65,7 @@ export class ShareCoordinator {
   async #execute<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => GroupResult<T>): Promise<T> {
     if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
     try {
-      return await this.#runtime.decide(groupId, ({ share }, nowMs) => {
+      return await this.#runtime.execute(groupId, ({ share }, nowMs) => {
         if (this.#image.protocolVersion >= SHARE_GROUP_VERSION) return run(share, nowMs)
         throw new CoordinatorError('UNSUPPORTED_VERSION', VERSION_TOO_LOW)
       })

@@ -6,7 +6,7 @@ import {
   type CompactionRound,
   type CompactionStats,
   hasHorizonPassed,
-  isShortage,
+  isResourceExhausted,
   isUnreadable,
   type Log,
   type LogDirectory
@@ -169,7 +169,7 @@ export class LogCleaner {
         if (isDue && isBetter) best = { partition, logDir, round }
       }
     }
-    this.#options.probe.looked({ maxDirtyRatio, backlogBytes })
+    this.#options.probe.scanned({ maxDirtyRatio, backlogBytes })
     return best
   }
 
@@ -275,7 +275,7 @@ export class LogCleaner {
     if (partition.isClosed || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#markUncleanable(partition, error)
     else if (error.operation === 'read' || error.code === 'ENOENT') this.#markUncleanable(partition, error)
-    else if (!isShortage(error)) this.#options.onFatal(error)
+    else if (!isResourceExhausted(error)) this.#options.onFatal(error)
     else {
       this.#shortOfSpace.add(partition)
       this.#options.probe.failed(partition, error, this.#options.settings().backoffMs)
@@ -314,7 +314,7 @@ export interface CleanerProbe {
   /** The number of partitions whose compaction keeps failing. */
   uncleanable(count: number): void
   /** Between rounds: the highest dirty ratio of all compacted logs, 0 … 1; the dirty bytes of those that are due. */
-  looked(at: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
+  scanned(at: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
 }
 
 /** The wait doubles with each failure, because a round may read the whole log before it fails again. */

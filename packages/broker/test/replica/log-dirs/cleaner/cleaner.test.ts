@@ -78,7 +78,7 @@ function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
     compacted: ({ topic, index }) => seen.compacted.push(`${topic}-${index}`),
     failed: (_partition, error, retryMs) => seen.failed.push([error.message, retryMs]),
     uncleanable: count => void (seen.uncleanable = count),
-    looked: () => {},
+    scanned: () => {},
     started: () => {},
     ended: () => {}
   }
@@ -140,7 +140,7 @@ test('on a full disk a log is compacted at any dirty ratio, in the space of the 
   log.requestSync()
   await plane.settle()
   const before = latest(log)
-  expect(plane.directory.ballast.takeOn()).toBe(true)
+  expect(plane.directory.ballast.allocate()).toBe(true)
   plane.disk.open('/filler', { create: true }).write([Buffer.alloc(plane.disk.availableBytes())], 0)
   const spareBytes: LogCleanerOptions['spareBytes'] = directory => spareBytesIn(plane.disk, directory)
   const { cleaner, seen, pass } = cleanerOf(plane, { isOutOfSpace: () => true, spareBytes })

@@ -1,0 +1,5 @@
+// Released names of exports that have been renamed.
+export {
+  /** @deprecated Use `formatBound`. */
+  formatBound as spellBound
+} from './buckets.ts'
