@@ -370,6 +370,8 @@ function judgeFolder(
   if (place.folder === '' || table === undefined) return
   const to = localTarget(file, found.specifier) ?? packageTarget(found.specifier)
   if (to !== null && !LOWEST.includes(to)) judge({ from: place.folder, to, line: found.line }, table, found.say)
+  if (to === 'protocol' && /\/replica\/(?!replication\/)/.test(file))
+    found.say('imports request types: in replica/, only replication/ sends and serves requests')
   const joined = path.posix.join(path.posix.dirname(file), found.specifier)
   const isRoot = found.specifier.startsWith('.') && joined.split('/').length === 4
   if (isRoot) found.say(`imports ${joined}: nothing below the composition root imports it`)

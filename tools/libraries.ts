@@ -12,9 +12,8 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   htm: ['packages/console/browser/'],
   uplot: ['packages/console/browser/'],
   msgpackr: [
-    'packages/broker/src/cluster/',
-    'packages/broker/src/controller/',
     'packages/broker/src/metadata/',
+    'packages/broker/src/rpc/',
     'packages/raft/src/storage/',
     'packages/raft/src/transport/',
     'packages/tiered-storage/src/cut-format.ts',

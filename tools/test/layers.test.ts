@@ -25,7 +25,7 @@ test('folders import each other without cycles, and only downwards', () => {
 
 test('a folder cycle and an upward import are reported', () => {
   expect(folderOrderViolations({ raft: { core: ['node'], node: ['core'] } })).toEqual(['cycle: core → node → core'])
-  expect(folderOrderViolations({ broker: { partition: ['controller'] } })).toEqual(['upward: partition → controller'])
+  expect(folderOrderViolations({ broker: { replica: ['controller'] } })).toEqual(['upward: replica → controller'])
 })
 
 test('no arrow is allowed that nobody uses', () => {
@@ -78,10 +78,10 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
-  test.each(['admin/a.ts', 'schemas/a.ts', 'http/console/record-store.ts', 'observability/metrics/lag.ts'])(
+  test.each(['http/routes/a.ts', 'http/schema-registry/a.ts', 'http/console/record-store.ts', 'observability/metrics/lag.ts'])(
     '%s cannot import local replicas',
     file => {
-      for (const target of ['../partition/replica.ts', '../data-access/local-reader.ts', '@streambus/storage-log']) {
+      for (const target of ['../../replica/replica.ts', '../../partition-access/local-reader.ts', '@streambus/storage-log']) {
         const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
         expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
       }

@@ -30,7 +30,8 @@ import {
   createRequestPipeline,
   type RequestPipeline
 } from './server/wiring/network.ts'
-import { type ReleasedNames, type Running, withReleasedNames } from './server/wiring/running.ts'
+import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
+import type { Running } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 
 /** How long a graceful shutdown waits for the controller's queued commands. */

@@ -1,4 +1,7 @@
 // Released names of exports that have been renamed.
+import type { MetadataImage } from './metadata/image.ts'
+import type { Running } from './server/wiring/running.ts'
+
 export type {
   /** @deprecated Use `HandlerResponse`. */
   HandlerResponse as Answer
@@ -9,3 +12,46 @@ export {
   /** @deprecated Use `NoResponse`. */
   NoResponse as Unanswered
 } from './handlers/handler.ts'
+
+/** The names that `Broker.parts` had in earlier releases. */
+export interface ReleasedNames {
+  /** @deprecated Use `maintenance`. */
+  readonly upkeep: Running['maintenance']
+  /** @deprecated Use `quorumAdmin`. */
+  readonly desk: Running['quorumAdmin']
+  readonly coordinators: {
+    /** @deprecated Use `lag.groups`. */
+    readonly groups: { readonly lag: Running['lag']['groups'] }
+  }
+}
+
+/** Adds the deprecated names to `running` itself. */
+export function withReleasedNames(running: Running): Running & ReleasedNames {
+  addReleasedMethods(running)
+  const groups = Object.assign(running.coordinators.groups, { lag: running.lag.groups })
+  const coordinators = Object.assign(running.coordinators, { groups })
+  return Object.assign(running, { upkeep: running.maintenance, desk: running.quorumAdmin, coordinators })
+}
+
+function addReleasedMethods({ cluster, coordinators, diskWatch, partitions, peers, quorum }: Running): void {
+  alias(cluster, { alterInSync: 'alterPartition', changeBroker: 'changeBrokerState', noteRoom: 'reportDiskFull' })
+  alias(coordinators, { adopt: 'onLeadershipChange' })
+  alias(diskWatch, { fullFor: 'diskFullReason' })
+  alias(partitions, {
+    copy: 'followerReader',
+    damaged: 'corruptPartitions',
+    follow: 'applyDelta',
+    homeOf: 'logDirOf',
+    lateSyncs: 'recoverySyncs',
+    replaceDamaged: 'resetCorruptReplicas',
+    straySteps: 'cleanUpDirectories'
+  })
+  alias(partitions.recoverySyncs, { over: 'whenDurable' })
+  alias(peers, { agedMs: 'retentionTimeMs', ask: 'call' })
+  alias(quorum, { handOver: 'transferLeadership' })
+  Object.assign(partitions, { setAsideStrays: (image: MetadataImage) => void [...partitions.cleanUpDirectories(image)] })
+}
+
+function alias<T extends object>(target: T, currentNames: Readonly<Record<string, keyof T>>): void {
+  for (const [released, current] of Object.entries(currentNames)) Object.assign(target, { [released]: target[current] })
+}

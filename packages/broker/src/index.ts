@@ -11,6 +11,6 @@ export { isLogLevel, type Log, type LogControl, SILENT_LOG } from './observabili
 export { createPinoLog } from './observability/logs/pino-log.ts'
 export { inlineRunner } from './replica/log-dirs/cleaner/inline-runner.ts'
 export { CoordinatorError } from './rpc/coordinator-error.ts'
-export { type LocalAdmin, localAdmin } from './server/local-admin.ts'
+export { type LocalAdmin, localAdmin } from './local-admin.ts'
 export { identified } from './server/startup/identity.ts'
 export type { HookContext, HookedHandler, TestHooks } from './server/wiring/context.ts'

@@ -41,7 +41,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'p11',
     'a former leader keeps an epoch in which it wrote nothing',
     'replica/replication/follower-fetch-state.ts',
-    ['replica.log.retractEpoch()', '']
+    ['replica.log.removeEmptyEpochs()', '']
   ),
   rareBug(
     ISR_TRACKER,

@@ -20,7 +20,7 @@ import {
 } from '@streambus/protocol/records'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
 import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
-import { TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
+import { TRANSACTIONS_TOPIC } from '../cut/protocol.ts'
 import { modeOf, restrictTree } from '../files.ts'
 import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import { type CopiedPartition, LogsCopy } from './copy-logs.ts'

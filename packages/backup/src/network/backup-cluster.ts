@@ -2,7 +2,7 @@
 import { nodeDisk } from '@streambus/base/node'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { RetriableCutError } from '../cut-protocol.ts'
+import { RetriableCutError } from '../cut/protocol.ts'
 import { CorruptBackupError } from '../errors.ts'
 import { restrictTree } from '../files.ts'
 import type { OnBytes, TaskHost } from '../host.ts'

@@ -1,6 +1,6 @@
 // Fetches partitions from their leaders into their copies, from all leaders at once.
 import type { Clock, Disk } from '@streambus/base'
-import { groupByLeader, nameOf, RetriableCutError } from '../cut-protocol.ts'
+import { groupByLeader, nameOf, RetriableCutError } from '../cut/protocol.ts'
 import type { OnBytes } from '../host.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import type { BackupSource, FetchResult, SourcePartition } from './source.ts'

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
-import { type CutRequests, RetriableCutError, requireLoaded, TRANSACTIONS_TOPIC, takeCut } from '../cut-protocol.ts'
+import { type CutRequests, RetriableCutError, requireLoaded, TRANSACTIONS_TOPIC, takeCut } from '../cut/protocol.ts'
 import { Copier, type CopierOptions, type CopyTarget, mapConcurrently } from './copier.ts'
 import type { ClusterMetadata, SourcePartition } from './source.ts'
 

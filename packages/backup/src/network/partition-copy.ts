@@ -13,7 +13,7 @@ import {
   stampOffsetAndEpoch,
   walkBatches
 } from '@streambus/protocol/records'
-import { RetriableCutError } from '../cut-protocol.ts'
+import { RetriableCutError } from '../cut/protocol.ts'
 
 /** The cluster has served a batch whose checksum is wrong. */
 export class CorruptBatchError extends RetriableCutError {}

@@ -1,6 +1,6 @@
 // What a cluster backup needs from the cluster.
 import type { ExportMetadataResponse } from '@streambus/protocol'
-import type { CoordinatorShard, PartitionLeader } from '../cut-protocol.ts'
+import type { CoordinatorShard, PartitionLeader } from '../cut/protocol.ts'
 
 export type ClusterMetadata = Pick<ExportMetadataResponse, 'clusterId' | 'brokerIds' | 'topics' | 'records'>
 export type TopicInfo = ClusterMetadata['topics'][number]

@@ -13,7 +13,7 @@ import {
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
 import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-client'
-import { type CoordinatorShard, nameOf, RetriableCutError } from '../cut-protocol.ts'
+import { type CoordinatorShard, nameOf, RetriableCutError } from '../cut/protocol.ts'
 import type { BackupSource, Bounds, ClusterMetadata, FetchPosition, FetchResult, SourcePartition } from './source.ts'
 
 const LATEST = -1

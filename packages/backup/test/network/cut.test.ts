@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { RetriableCutError } from '../../src/cut-protocol.ts'
+import { RetriableCutError } from '../../src/cut/protocol.ts'
 import { saveCluster } from '../../src/network/save.ts'
 import { openOfflineLog } from '../../src/offline-log.ts'
 import { restorePartition } from '../../src/restore/restore-partition.ts'

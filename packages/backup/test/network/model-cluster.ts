@@ -1,7 +1,7 @@
 // A model of a cluster that processes writes and suffers faults between any two requests of a backup.
 import type { Prng } from '@streambus/base'
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { type CoordinatorShard, RetriableCutError } from '../../src/cut-protocol.ts'
+import { type CoordinatorShard, RetriableCutError } from '../../src/cut/protocol.ts'
 import type {
   BackupSource,
   Bounds,

@@ -1,8 +1,8 @@
+// The data of the settings reference: broker settings by subject, topic settings and group settings.
 import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting } from './group-schema.ts'
 import { SETTINGS_BY_SUBJECT } from './schema.ts'
 import type { Setting, SettingKind } from './setting.ts'
 import { TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
-/** The data of the settings reference: broker settings by subject, topic settings and group settings. */
 
 export interface ReferenceRow {
   readonly name: string

@@ -231,8 +231,8 @@ export class Leadership {
   }
 
   /**
-   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced, and `batch` must
-   * not change meanwhile. Resolves with an error name if the leadership has ended by then.
+   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced,
+   * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
   async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLeaderError> {
     const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }

@@ -19,7 +19,7 @@ import {
  * Acquires records, and acknowledges earlier ones. Session epoch 0 opens the share session and −1 closes it.
  * Acquire mode: 0 batch-optimized, 1 record limit. A batch has one `AcknowledgeType` for all its offsets, or one each.
  */
-export const shareFetchRequest = message({
+const shareFetchRequest = message({
   name: 'ShareFetchRequest',
   versions: '1-2',
   flexible: '0+',
@@ -51,7 +51,7 @@ export const shareFetchRequest = message({
 export type ShareFetchRequest = Message<typeof shareFetchRequest>
 
 /** `records` may hold more than `acquiredRecords` lists; the client skips the rest. */
-export const shareFetchResponse = message({
+const shareFetchResponse = message({
   name: 'ShareFetchResponse',
   versions: '1-2',
   flexible: '0+',

@@ -14,7 +14,7 @@ import {
 } from '../schema/index.ts'
 
 /** Acknowledges records without acquiring more. Session epoch −1 closes the share session. */
-export const shareAcknowledgeRequest = message({
+const shareAcknowledgeRequest = message({
   name: 'ShareAcknowledgeRequest',
   versions: '1-2',
   flexible: '0+',
@@ -39,7 +39,7 @@ export const shareAcknowledgeRequest = message({
 export type ShareAcknowledgeRequest = Message<typeof shareAcknowledgeRequest>
 
 /** One error code per partition, for all its acknowledgements. */
-export const shareAcknowledgeResponse = message({
+const shareAcknowledgeResponse = message({
   name: 'ShareAcknowledgeResponse',
   versions: '1-2',
   flexible: '0+',

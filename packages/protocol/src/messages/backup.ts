@@ -14,7 +14,7 @@ import {
   uuid
 } from '../schema/index.ts'
 
-export const exportMetadataRequest = message({
+const exportMetadataRequest = message({
   name: 'ExportMetadataRequest',
   versions: '0',
   flexible: '0+',
@@ -23,7 +23,7 @@ export const exportMetadataRequest = message({
 export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
 
 /** Partitions are in index order. `records` are the encoded metadata records, secrets included; empty if not wanted. */
-export const exportMetadataResponse = message({
+const exportMetadataResponse = message({
   name: 'ExportMetadataResponse',
   versions: '0',
   flexible: '0+',
@@ -49,7 +49,7 @@ export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 export const exportMetadataApi = api(1000, exportMetadataRequest, exportMetadataResponse)
 
 /** Begins or releases a hold on the commit markers of one transaction coordinator. The client chooses `holdId`. */
-export const holdCommitsRequest = message({
+const holdCommitsRequest = message({
   name: 'HoldCommitsRequest',
   versions: '0',
   flexible: '0+',
@@ -58,7 +58,7 @@ export const holdCommitsRequest = message({
 export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
 
 /** `shards`: the partitions of `__transaction_state` that this broker had loaded when the hold began. */
-export const holdCommitsResponse = message({
+const holdCommitsResponse = message({
   name: 'HoldCommitsResponse',
   versions: '0',
   flexible: '0+',

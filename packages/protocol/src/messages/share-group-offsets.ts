@@ -2,7 +2,7 @@
 import { api, array, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
 
 /** Null `topics` selects every partition for which the group has state. */
-export const describeShareGroupOffsetsRequest = message({
+const describeShareGroupOffsetsRequest = message({
   name: 'DescribeShareGroupOffsetsRequest',
   versions: '0-1',
   flexible: '0+',
@@ -16,7 +16,7 @@ export const describeShareGroupOffsetsRequest = message({
 export type DescribeShareGroupOffsetsRequest = Message<typeof describeShareGroupOffsetsRequest>
 
 /** The start offset and the lag are −1 when they are unknown. */
-export const describeShareGroupOffsetsResponse = message({
+const describeShareGroupOffsetsResponse = message({
   name: 'DescribeShareGroupOffsetsResponse',
   versions: '0-1',
   flexible: '0+',
@@ -46,7 +46,7 @@ export type DescribeShareGroupOffsetsResponse = Message<typeof describeShareGrou
 export const describeShareGroupOffsetsApi = api(90, describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse)
 
 /** Sets the start offsets of a share group that has no members. */
-export const alterShareGroupOffsetsRequest = message({
+const alterShareGroupOffsetsRequest = message({
   name: 'AlterShareGroupOffsetsRequest',
   versions: '0',
   flexible: '0+',
@@ -61,7 +61,7 @@ export const alterShareGroupOffsetsRequest = message({
 export type AlterShareGroupOffsetsRequest = Message<typeof alterShareGroupOffsetsRequest>
 
 /** An error for the group, or one result per partition. */
-export const alterShareGroupOffsetsResponse = message({
+const alterShareGroupOffsetsResponse = message({
   name: 'AlterShareGroupOffsetsResponse',
   versions: '0',
   flexible: '0+',
@@ -85,7 +85,7 @@ export type AlterShareGroupOffsetsResponse = Message<typeof alterShareGroupOffse
 export const alterShareGroupOffsetsApi = api(91, alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse)
 
 /** Deletes the state of whole topics from a share group that has no members. */
-export const deleteShareGroupOffsetsRequest = message({
+const deleteShareGroupOffsetsRequest = message({
   name: 'DeleteShareGroupOffsetsRequest',
   versions: '0',
   flexible: '0+',
@@ -94,7 +94,7 @@ export const deleteShareGroupOffsetsRequest = message({
 export type DeleteShareGroupOffsetsRequest = Message<typeof deleteShareGroupOffsetsRequest>
 
 /** An error for the group, or one result per topic. */
-export const deleteShareGroupOffsetsResponse = message({
+const deleteShareGroupOffsetsResponse = message({
   name: 'DeleteShareGroupOffsetsResponse',
   versions: '0',
   flexible: '0+',

@@ -2,7 +2,7 @@
 import { api, array, boolean, int16, int32, type Message, message, string, struct, uuid } from '../schema/index.ts'
 
 /** Epoch 0 joins and −1 leaves. Null means unchanged since the last heartbeat (KIP-932). */
-export const shareGroupHeartbeatRequest = message({
+const shareGroupHeartbeatRequest = message({
   name: 'ShareGroupHeartbeatRequest',
   versions: '1',
   flexible: '0+',
@@ -17,7 +17,7 @@ export const shareGroupHeartbeatRequest = message({
 export type ShareGroupHeartbeatRequest = Message<typeof shareGroupHeartbeatRequest>
 
 /** The assignment is null when it has not changed. */
-export const shareGroupHeartbeatResponse = message({
+const shareGroupHeartbeatResponse = message({
   name: 'ShareGroupHeartbeatResponse',
   versions: '1',
   flexible: '0+',
@@ -39,7 +39,7 @@ export type ShareGroupHeartbeatResponse = Message<typeof shareGroupHeartbeatResp
 export const shareGroupHeartbeatApi = api(76, shareGroupHeartbeatRequest, shareGroupHeartbeatResponse)
 
 /** Describes the members of share groups (KIP-932). */
-export const shareGroupDescribeRequest = message({
+const shareGroupDescribeRequest = message({
   name: 'ShareGroupDescribeRequest',
   versions: '1',
   flexible: '0+',
@@ -48,7 +48,7 @@ export const shareGroupDescribeRequest = message({
 export type ShareGroupDescribeRequest = Message<typeof shareGroupDescribeRequest>
 
 /** One result per requested group. */
-export const shareGroupDescribeResponse = message({
+const shareGroupDescribeResponse = message({
   name: 'ShareGroupDescribeResponse',
   versions: '1',
   flexible: '0+',

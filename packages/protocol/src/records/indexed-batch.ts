@@ -13,7 +13,7 @@ export class IndexedBatch {
   /** Where each record starts, and where the last one ends. */
   readonly #bounds = [header.RECORDS_START]
 
-  /** `select` computes a new CRC, so the caller must check the old one. Throws MalformedRecords or `InvalidRecordError`. */
+  /** `select` computes a new CRC, so check the old one first. Throws MalformedRecords or InvalidRecordError. */
   constructor(batch: Buffer) {
     const count = header.readRecordCount(batch, 0)
     const baseOffset = header.readBaseOffset(batch, 0)

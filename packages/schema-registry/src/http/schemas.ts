@@ -24,8 +24,6 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     authorizeFormat(version, call, state)
     return format === '' ? version.schema : registry.schemas.of(version, state).formatted(format)
   }
-  const visibleVersions = (versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] =>
-    versions.filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
   return [
     { method: 'GET', path: '/schemas', handle: async call => listSchemas(await registry.state(), call) },
     { method: 'GET', path: '/schemas/types', handle: async () => SCHEMA_TYPES },
@@ -115,6 +113,10 @@ function readable(versions: readonly SchemaVersion[], call: RouteRequest): reado
   return allowed
 }
 
+function visibleVersions(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
+  return versions.filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
+}
+
 function byGuid(state: RegistryState, guid: string): { readonly context: string; readonly id: number }[] {
   return state.contexts.flatMap(context => {
     const id = state.idOfGuid(context, guid.toLowerCase())
@@ -127,7 +129,7 @@ function listSchemas(state: RegistryState, call: RouteRequest): Json {
   const versions = subjects
     .filter(subject => call.isAllowed('READ', subject))
     .flatMap(subject => {
-      const found = state.versions(subject).filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
+      const found = visibleVersions(state.versions(subject), call)
       return call.flag('latestOnly') ? found.slice(-1) : found
     })
   return call.page(versions, SCHEMAS_MAX).map(versionEntity)

@@ -1,10 +1,10 @@
 // Unrestricted admin access to a running broker from its own process, whatever its listeners require.
 import { assert, type Clock } from '@streambus/base'
-import type { Broker } from '../broker.ts'
-import type { SchemaRoute } from '../http/schema-registry/schema-route.ts'
-import type { LocalConnection } from '../net/pipeline/local-connection.ts'
-import type { Log } from '../observability/logs/log.ts'
-import { hasPassword, type ScramMechanism } from '../security/sasl/scram-credential.ts'
+import type { Broker } from './broker.ts'
+import type { SchemaRoute } from './http/schema-registry/schema-route.ts'
+import type { LocalConnection } from './net/pipeline/local-connection.ts'
+import type { Log } from './observability/logs/log.ts'
+import { hasPassword, type ScramMechanism } from './security/sasl/scram-credential.ts'
 
 export interface LocalAdmin {
   readonly clock: Clock

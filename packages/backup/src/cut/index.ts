@@ -1,0 +1,1 @@
+export { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from './protocol.ts'
