@@ -43,6 +43,9 @@ function dataLossWarnings(before: Values, after: Values): string[] {
   if (limit(after, 'retention.bytes') < limit(before, 'retention.bytes')) {
     warnings.push('Data loss: partitions larger than retention.bytes will lose their oldest records.')
   }
+  if (before.get('remote.storage.enable') === 'true' && after.get('remote.storage.enable') !== 'true') {
+    warnings.push('Data loss: records that are only in the object store will be deleted.')
+  }
   if (has(after, 'compact') && !has(before, 'compact')) {
     warnings.push('Data loss: compaction keeps only the latest record of each key. Records without a key are rejected.')
   }

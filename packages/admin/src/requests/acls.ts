@@ -35,7 +35,11 @@ export async function createAcls(sender: Sender, rules: readonly AclRule[]) {
 
 /** Returns one result per ACL, in order. */
 export async function deleteAcls(sender: Sender, rules: readonly AclRule[]) {
-  return (await sender.send(deleteAclsApi, { filters: rules.map(exactFilterOf) })).filterResults
+  const { filterResults } = await sender.send(deleteAclsApi, { filters: rules.map(exactFilterOf) })
+  return filterResults.map(result => {
+    const { errorCode, errorMessage } = result.matchingAcls.find(acl => acl.errorCode !== 0) ?? result
+    return { ...result, errorCode, errorMessage }
+  })
 }
 
 /** Builds a local authorizer from the cluster's ACLs and settings. A broker may hide `super.users`. */

@@ -41,10 +41,7 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
         : `ACLs that allow access to you (${target.principal}) are not pruned`
     )
   }
-  plan.add(deletions, async batch => {
-    const filterResults = await deleteAcls(target, rulesOf(batch))
-    return filterResults.map(result => result.matchingAcls.find(({ errorCode }) => errorCode !== 0) ?? result)
-  })
+  plan.add(deletions, batch => deleteAcls(target, rulesOf(batch)))
 }
 
 function lostAccess({ permission, principal }: AclRule): string[] {
