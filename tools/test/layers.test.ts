@@ -78,15 +78,21 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
-  test.each(['http/routes/a.ts', 'http/schema-registry/a.ts', 'http/console/record-store.ts', 'observability/metrics/lag.ts'])(
-    '%s cannot import local replicas',
-    file => {
-      for (const target of ['../../replica/replica.ts', '../../partition-access/local-reader.ts', '@streambus/storage-log']) {
-        const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
-        expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
-      }
+  test.each([
+    'http/routes/a.ts',
+    'http/schema-registry/a.ts',
+    'http/console/record-store.ts',
+    'observability/metrics/lag.ts'
+  ])('%s cannot import local replicas', file => {
+    for (const target of [
+      '../../replica/replica.ts',
+      '../../partition-access/local-reader.ts',
+      '@streambus/storage-log'
+    ]) {
+      const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)
+      expect(found.join(), target).toContain('use ClusterView, PartitionReader or PartitionWriter')
     }
-  )
+  })
 
   test('nothing below imports the composition root, which imports everything', () => {
     expect(violations('packages/broker/src/net/a.ts', "import { x } from '../broker.ts'")).toHaveLength(1)

@@ -6,6 +6,7 @@ import { EffectiveSettings } from './config/dynamic.ts'
 import { addressText } from './config/listeners.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
+import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
 import { HistoryRecorder } from './http/history/history-recorder.ts'
 import { SchemaService } from './http/schema-registry/schema-service.ts'
 import type { AdminServer, BoundHttp } from './http/server.ts'
@@ -30,7 +31,6 @@ import {
   createRequestPipeline,
   type RequestPipeline
 } from './server/wiring/network.ts'
-import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
 import type { Running } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 

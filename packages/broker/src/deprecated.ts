@@ -49,7 +49,9 @@ function addReleasedMethods({ cluster, coordinators, diskWatch, partitions, peer
   alias(partitions.recoverySyncs, { over: 'whenDurable' })
   alias(peers, { agedMs: 'retentionTimeMs', ask: 'call' })
   alias(quorum, { handOver: 'transferLeadership' })
-  Object.assign(partitions, { setAsideStrays: (image: MetadataImage) => void [...partitions.cleanUpDirectories(image)] })
+  Object.assign(partitions, {
+    setAsideStrays: (image: MetadataImage) => void [...partitions.cleanUpDirectories(image)]
+  })
 }
 
 function alias<T extends object>(target: T, currentNames: Readonly<Record<string, keyof T>>): void {

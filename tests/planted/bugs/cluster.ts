@@ -79,7 +79,10 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'c14',
     'a follower begins where it knows that all is committed',
     'broker/src/replica/replication/follower-fetch-state.ts',
-    ['replica.log.removeEmptyEpochs()', 'replica.log.removeEmptyEpochs()\n    replica.truncateTo(replica.highWatermark)']
+    [
+      'replica.log.removeEmptyEpochs()',
+      'replica.log.removeEmptyEpochs()\n    replica.truncateTo(replica.highWatermark)'
+    ]
   ),
   bug('c15', 'a leader counts on followers that have less', 'broker/src/replica/isr-tracker.ts', [
     'if (follower.endOffset < ackedOffset && this.#isInMaximalIsr(follower)) ackedOffset = follower.endOffset',
