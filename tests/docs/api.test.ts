@@ -23,10 +23,10 @@ const parts: readonly Part[] = page
   .slice(1)
   .map(text => ({ route: text.split('\n', 1)[0] ?? '', text: text.split(/^## /m)[0] ?? '' }))
 
-/** Their keys are names of something. */
+/** Objects whose keys are data, such as topic names, and not fixed fields. */
 const MAPS: ReadonlySet<string> = new Set(['configs', 'loggers', 'active_resources', 'assignment', 'partitions'])
 
-/** Where the two have other fields, or values of other kinds; lists by their first element, null fits everything. */
+/** Lists differing fields and types. Arrays are compared by their first element, and null matches any type. */
 function differences(told: unknown, real: unknown, at = ''): string[] {
   if (told === null || real === null) return []
   if (Array.isArray(told) && Array.isArray(real)) {
@@ -81,7 +81,7 @@ describe('docs/API.md', () => {
     return fetch(`${broker.adminUrl}${target}`, { headers: { Authorization: `Bearer ${TOKEN}` } })
   }
 
-  test('has every route, and who may use it', async () => {
+  test('lists every route with its access level', async () => {
     const { endpoints } = (await (await ask('/')).json()) as {
       endpoints: { method: string; path: string; access: string }[]
     }
@@ -94,13 +94,13 @@ describe('docs/API.md', () => {
   })
 
   const shown = parts.filter(({ route, text }) => route.startsWith('GET') && text.includes('```json'))
-  test.each(shown.map(part => [part.route, part] as const))('shows what %s answers', async (_, { route, text }) => {
+  test.each(shown.map(part => [part.route, part] as const))('shows the response of %s', async (_, { route, text }) => {
     const [block] = blocksOf(text)
     const real: unknown = await (await ask(route.split(' ')[1] ?? '')).json()
     expect(differences(JSON.parse(block?.text ?? 'null'), real)).toEqual([])
   })
 
-  test('shows events of a group as they are', async () => {
+  test('shows the fields of group timeline events', async () => {
     const { timeline } = (await (await ask('/api/v1/groups/billing')).json()) as { timeline: { kind: string }[] }
     const text = parts.find(({ route }) => route.endsWith('/groups/:id'))?.text ?? ''
     const told = (JSON.parse(blocksOf(text)[0]?.text ?? '{}') as { timeline: { kind: string }[] }).timeline
@@ -108,12 +108,12 @@ describe('docs/API.md', () => {
     expect(told.map((event, at) => differences(event, real[at] ?? 'none'))).toEqual([[], []])
   })
 
-  test('lists its parts', () => {
+  test('has a table of contents that matches its sections', () => {
     const titles = headingsOf(page).filter(heading => heading.startsWith('## '))
     expect([...page.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)).toEqual(titles)
   })
 
-  test('has every error that a route can answer with, under its status', () => {
+  test('lists every error code with its HTTP status', () => {
     const told = rowsBelow(page, 'Status').flatMap(([status = '', codes = '']) =>
       codes.split(', ').map(code => `${status} ${code.replaceAll('`', '')}`)
     )
@@ -121,7 +121,7 @@ describe('docs/API.md', () => {
   })
 })
 
-/** As `status code`. */
+/** Each error has the form `status code`. */
 function errorsInCode(): string[] {
   const folder = path.join(root, 'packages/broker/src/http')
   const found = new Set<string>()

@@ -12,11 +12,12 @@ import { blocksOf, headingsOf, rowsBelow } from './markdown.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-const OF_CLIENTS: ReadonlySet<string> = new Set(['auto.offset.reset', 'request.timeout.ms', 'socket.timeout.ms'])
+const CLIENT_SETTINGS: ReadonlySet<string> = new Set(['auto.offset.reset', 'request.timeout.ms', 'socket.timeout.ms'])
 
 describe.each([
   'OPERATIONS.md',
   'CLUSTER.md',
+  'UPGRADING.md',
   'DEPLOY.md',
   'MONITORING.md',
   'SECURITY.md',
@@ -28,26 +29,26 @@ describe.each([
   const guide = fs.readFileSync(file, 'utf8')
   const prose = guide.replaceAll(/^```\w*\n.*?\n```$/gms, '')
 
-  test('lists its parts', () => {
+  test('has a table of contents that matches its sections', () => {
     const listed = [...guide.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)
     const parts = headingsOf(guide).filter(heading => heading.startsWith('## '))
     if (name !== 'CLI.md') expect(listed).toEqual(parts)
   })
 
-  test('names settings that there are, with their defaults', async () => {
+  test('names only settings that exist, with their defaults', async () => {
     const { values } = await loadConfig({})
-    const ofTopics = Object.fromEntries(settingsReference().topic.map(({ name: setting }) => [setting, null]))
-    const all: Readonly<Record<string, unknown>> = { ...ofTopics, ...values }
+    const topicSettings = Object.fromEntries(settingsReference().topic.map(({ name: setting }) => [setting, null]))
+    const all: Readonly<Record<string, unknown>> = { ...topicSettings, ...values }
     const prefixes = 'admin|log|max|metrics|queued|output|socket|request|tracing|shutdown|auto\\.create|delete\\.topic'
     const named = [...prose.matchAll(new RegExp(`\`((?:${prefixes})(?:\\.[a-z]+)+)(?:=\\w+)?\``, 'g'))]
     const unknown = named.map(([, setting = '']) => setting).filter(setting => !(setting in all))
-    expect(unknown.filter(setting => !OF_CLIENTS.has(setting))).toEqual([])
+    expect(unknown.filter(setting => !CLIENT_SETTINGS.has(setting))).toEqual([])
     for (const [setting = '', shown] of rowsBelow(guide, 'Setting')) {
       expect(shown, setting).toBe(String(all[setting.replaceAll('`', '')]))
     }
   })
 
-  test('names events, alerts and metrics that there are', () => {
+  test('names only events, alerts and metrics that exist', () => {
     const events = loggedEvents(root)
     const named = [...guide.matchAll(/event="(\w+)"/g)].map(([, event = '']) => event)
     expect(named.filter(event => !events.has(event))).toEqual([])
@@ -87,7 +88,7 @@ describe('commands of docs/OPERATIONS.md', () => {
     elsewhere.remove()
   })
 
-  test('do what they are for', async () => {
+  test('succeed', async () => {
     const lines = blocksOf(guide)
       .filter(({ language }) => language === 'bash')
       .flatMap(({ text }) => text.split('\n'))

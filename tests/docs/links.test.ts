@@ -1,4 +1,4 @@
-// Links between the pages of the repository: every file and every heading that one names is there.
+// Checks that every file and heading that a Markdown page links to exists.
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,14 +6,14 @@ import { expect, test } from 'vitest'
 import { brokenLinks } from './markdown.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const folders = ['.', 'bench', 'dashboards', 'docs', 'docs/runbooks', 'tests/compat', 'tests/formats']
-const pages = folders.flatMap(folder =>
-  fs
-    .readdirSync(path.join(root, folder))
-    .filter(file => file.endsWith('.md'))
-    .map(file => path.join(folder, file))
-)
+const patterns = [
+  '*.md',
+  '{bench,dashboards,docs,docs/runbooks,packages,tests/compat,tests/formats}/*.md',
+  'packages/*/README.md',
+  'packages/*/src/**/README.md'
+]
+const pages = fs.globSync(patterns, { cwd: root })
 
-test.each(pages)('%s has no link that leads nowhere', page => {
+test.each(pages)('%s has no broken link', page => {
   expect(brokenLinks(path.join(root, page))).toEqual([])
 })

@@ -22,7 +22,7 @@ function prose(text: string): string {
   return text.replaceAll(FENCE, '')
 }
 
-/** '## Metrics' and its like, in order. */
+/** The headings in order, such as '## Metrics'. */
 export function headingsOf(text: string): string[] {
   return [...prose(text).matchAll(/^#{1,4} .+$/gm)].map(([heading]) => heading)
 }
@@ -33,7 +33,7 @@ function anchorOf(heading: string): string {
   return title.replaceAll(/[^\w\- ]/g, '').replaceAll(' ', '-')
 }
 
-/** Links of a file that lead nowhere, as `target: why`. Addresses on the network are not asked. */
+/** The broken links of a file, as `target: reason`. HTTP links are not checked. */
 export function brokenLinks(file: string): string[] {
   const text = fs.readFileSync(file, 'utf8')
   const targets = [...prose(text).matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = '']) => target)

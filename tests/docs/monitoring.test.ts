@@ -1,4 +1,4 @@
-// docs/MONITORING.md, and what other pages say about Prometheus, against a broker and the tools themselves.
+// Checks docs/MONITORING.md and the Prometheus examples of other pages against a broker, promtool and amtool.
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -16,7 +16,7 @@ const [guide = '', deploy = '', metrics = '', api = ''] = ['MONITORING', 'DEPLOY
 )
 const blocks = [guide, deploy, metrics, api].flatMap(blocksOf)
 
-test('names metrics that there are', () => {
+test('names only metrics that exist', () => {
   const definitions: readonly Definition[] = Object.values(catalogue)
   const known = new Set(definitions.map(({ name }) => name))
   const named = [...guide.matchAll(/\b(?:streambus|nodejs|process|go_gc)_[a-z_]+\b/g)].map(([name]) => name)
@@ -27,8 +27,8 @@ test('names metrics that there are', () => {
   expect(unknown.filter(name => !recorded.test(name))).toEqual([])
 })
 
-describe('blocks', () => {
-  test('of JSON and YAML can be read', () => {
+describe('code blocks', () => {
+  test('of JSON and YAML parse', () => {
     for (const { language, text } of blocks) {
       if (language === 'json') JSON.parse(text)
       if (language === 'yaml') expect(parseAllDocuments(text).flatMap(({ errors }) => errors)).toEqual([])
@@ -68,11 +68,11 @@ describe('blocks', () => {
   })
 })
 
-describe('what the pages say of the admin port is what a broker says', () => {
+describe('the admin port responds as documented', () => {
   let broker: TestBroker
   const get = async (route: string): Promise<unknown> => (await fetch(`${broker.adminUrl}${route}`)).json()
   const text = async (route: string): Promise<string> => (await fetch(`${broker.adminUrl}${route}`)).text()
-  /** Names of fields, through all levels. */
+  /** The field names, including those of nested objects. */
   const shape = (value: unknown): unknown =>
     typeof value === 'object' && value !== null
       ? Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, shape(inner)]))
@@ -81,7 +81,7 @@ describe('what the pages say of the admin port is what a broker says', () => {
     const block = blocks.find(({ language, text: content }) => language === 'json' && content.includes(start))
     return block === undefined ? null : JSON.parse(block.text)
   }
-  /** A check has a message when there is something to say. */
+  /** The message of a health check is optional. */
   const withoutMessages = (json: unknown): unknown =>
     JSON.parse(JSON.stringify(json, (key, value: unknown) => (key === 'message' ? undefined : value)))
 
@@ -90,7 +90,7 @@ describe('what the pages say of the admin port is what a broker says', () => {
   })
   afterAll(() => broker.stop())
 
-  test('health, brief and verbose, and what the checks are', async () => {
+  test('the brief and verbose health responses, and the list of checks', async () => {
     expect(shape(documented('"cluster": "ok"'))).toEqual(shape(await get('/health')))
     const verbose = await get('/health?verbose=1')
     expect(shape(withoutMessages(documented('"responseTime"')))).toEqual(shape(withoutMessages(verbose)))
@@ -98,7 +98,7 @@ describe('what the pages say of the admin port is what a broker says', () => {
     expect(rowsBelow(guide, 'Check').map(([name]) => name?.replaceAll('`', ''))).toEqual(names)
   })
 
-  test('metrics beyond the limits: they have the numbers of /metrics', async () => {
+  test('/metrics/detailed has the same values as /metrics', async () => {
     const env = { STREAMBUS_BOOTSTRAP: broker.bootstrap }
     await runCommand(['topic', 'create', 'orders', '--partitions', '2'], { env, stdin: [] })
     await runCommand(['produce', 'orders'], { env, stdin: ['1\n', '2\n'] })
@@ -106,7 +106,7 @@ describe('what the pages say of the admin port is what a broker says', () => {
     await runCommand(reset, { env, stdin: [] })
     const commands = [...metrics.matchAll(/^curl 'http:\/\/localhost:8080(\/metrics\/detailed\?.*)'$/gm)]
     expect(commands).toHaveLength(2)
-    // A scrape that has no time for lag leaves it to the next one, and ages grow between the two answers.
+    // A scrape that has no time for lag leaves it to the next one, and ages grow between the two responses.
     const linesOf = async (route: string): Promise<string[]> =>
       (await text(route)).split('\n').map(line => line.replace(/(?<=_seconds\{.*\}) .*/, ''))
     const compare = async (route: string): Promise<void> => {

@@ -2,7 +2,7 @@
 /** Where `npm run docs:cli` writes the page. */
 export const CLI_PAGE = 'docs/CLI.md'
 
-/** What `streambus … --help` prints for a command, `[]` for the program itself, on a stream that is no terminal. */
+/** What `streambus … --help` prints for a command, `[]` for the program itself, when stdout is not a terminal. */
 export type Help = (command: readonly string[]) => Promise<string>
 
 const INTRODUCTION = `# Command line
@@ -34,7 +34,6 @@ in the text and as \`missingBrokers\`; it does not change the exit code.
 name the unreachable voters and the remedy. This diagnosis requires Describe permission on the cluster.
 `
 
-/** The whole page. */
 export async function cliPage(help: Help): Promise<string> {
   const parts = [INTRODUCTION, `## streambus\n\n${block(await help([]))}`]
   for (const command of await leaves(help, [])) {
@@ -43,7 +42,7 @@ export async function cliPage(help: Help): Promise<string> {
   return parts.join('\n')
 }
 
-/** Commands that have no commands of their own, in the order in which help has them. */
+/** The commands without subcommands, in the order of the help text. */
 async function leaves(help: Help, command: readonly string[]): Promise<readonly (readonly string[])[]> {
   const names = commandsIn(await help(command))
   if (names.length === 0) return [command]
@@ -52,14 +51,14 @@ async function leaves(help: Help, command: readonly string[]): Promise<readonly 
   return found
 }
 
-/** A line of a command begins with two spaces; more of them go on with the line before. */
+/** A command is indented by two spaces; a deeper indent continues the previous line. */
 function commandsIn(text: string): readonly string[] {
   const [, list = ''] = /^Commands:\n((?: .*\n)+)/m.exec(text) ?? []
   const names = [...list.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name = '']) => name)
   return names.filter(name => name !== 'help')
 }
 
-/** Without what is the same for all. */
+/** Removes the global options, which all commands share. */
 function ownPart(text: string): string {
   return text.replace(/^Global Options:\n(?: .*\n)+\n?/m, '')
 }

@@ -1,4 +1,4 @@
-/** `npm run docs:metrics`, `docs:cli` and `docs:settings`: write the reference pages that are made of the code. */
+/** `npm run docs:metrics`, `docs:cli` and `docs:settings`: generate the reference pages from the code. */
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { SETTINGS_PAGE, settingsPage } from './settings-page.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 
-/** In a process of its own, whose output is no terminal: on one, lines are as long as it is wide. */
+/** Runs the CLI in a child process with piped output, so that line lengths do not depend on the terminal. */
 async function help(command: readonly string[]): Promise<string> {
   const script = path.join(ROOT, 'packages/cli/bin/streambus.js')
   const { PATH } = process.env

@@ -21,7 +21,6 @@ const GROUP_INTRODUCTION = `These settings apply to members that use the consume
 \`streambus config set group NAME …\`. A value must be within the broker's \`group.consumer.min.…\` and
 \`group.consumer.max.…\`.`
 
-/** The whole page. */
 export function settingsPage(): string {
   const { broker, topic, group } = settingsReference()
   const parts = broker.map(({ title, rows }) => `## ${title}\n\n${brokerTable(rows)}`)
@@ -105,13 +104,13 @@ function spokenSize(name: string, value: number): string | null {
   return /(bytes|bytes\.max|\.size)$/.test(name) && value >= 1024 ? spoken(value, UNITS_OF_SIZE) : null
 }
 
-/** In the largest unit that divides it; null when none does. */
+/** Formats a value in the largest unit that divides it; null if none does. */
 function spoken(value: number, units: readonly (readonly [size: number, unit: string])[]): string | null {
   const [size, unit] = units.find(([each]) => value % each === 0) ?? []
   return size === undefined ? null : `${value / size} ${unit}`
 }
 
-/** `allowed` is the rest of a sentence; a column needs less. */
+/** Shortens `allowed`, which is worded as the end of a sentence, for a table column. */
 function rangeOf({ kind, allowed }: ReferenceRow): string {
   const [, min = '', max = '', except = ''] = /^a (?:whole )?number from (\S+) to ([^\s,]+)(.*)$/.exec(allowed) ?? []
   if (min !== '') return `${isWithoutLimit(max) ? `≥ ${min}` : `${min} to ${max}`}${except}`
