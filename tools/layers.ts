@@ -8,7 +8,7 @@ import type { SourceFile } from './source.ts'
 
 /**
  * Arrows between packages; they only point down. Think twice before adding one: a new arrow needs a line in
- * ARCHITECTURE.md that says why. 'protocol/records' allows that entry point and no other of the package.
+ * packages/README.md that says why. 'protocol/records' allows that entry point and no other of the package.
  */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],

@@ -79,7 +79,7 @@ const UNWANTED: readonly { readonly pattern: RegExp; readonly message: string }[
   { pattern: /biome-ignore/, message: 'biome-ignore is not allowed' },
   {
     pattern: /\/[/*].*\b(TODO|FIXME|XXX|HACK)\b/,
-    message: 'list unfinished work in KNOWN-GAPS.md instead of a comment'
+    message: 'document unfinished work as a known limit instead of a comment'
   }
 ]
 
@@ -166,7 +166,7 @@ export function staleNames(page: string, sources: readonly Text[]): string[] {
   const names = [...page.matchAll(/[\w@./*{},-]+\.ts\b/g)].flatMap(([name]) => expandBraces(name))
   return names
     .filter(name => !sources.some(({ path: file }) => endOfPath(name).test(file)))
-    .map(name => `ARCHITECTURE.md names ${name}, which does not exist`)
+    .map(name => `${name} does not exist`)
 }
 
 function expandBraces(name: string): string[] {

@@ -129,7 +129,7 @@ function errorsInCode(): string[] {
     if (!file.endsWith('.ts')) continue
     const text = fs.readFileSync(path.join(folder, file), 'utf8')
     for (const [, status, code] of text.matchAll(/failure\(\s*(\d+),\s*'(\w+)'/g)) found.add(`${status} ${code}`)
-    for (const [, code] of text.matchAll(/refused\(\s*'(\w+)'/g)) found.add(`400 ${code}`)
+    for (const [, code] of text.matchAll(/badQuery\(\s*'(\w+)'/g)) found.add(`400 ${code}`)
   }
   return [...found]
 }

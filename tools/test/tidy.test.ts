@@ -68,8 +68,9 @@ describe('the repository', () => {
     expect(strayFiles(files, PLACES)).toEqual([])
   })
 
-  test('what ARCHITECTURE.md names is there', () => {
-    expect(staleNames(texts.get('ARCHITECTURE.md') ?? '', sources)).toEqual([])
+  const readmes = [...texts.keys()].filter(file => /^packages\/.*README\.md$/.test(file))
+  test.each(['ARCHITECTURE.md', ...readmes])('the files that %s names exist', page => {
+    expect(staleNames(texts.get(page) ?? '', sources)).toEqual([])
   })
 })
 
@@ -166,7 +167,7 @@ describe('each rule can fail', () => {
   test('a page that names files which are not there', () => {
     const files = ['packages/a/src/net/b.ts', 'packages/a/src/net/c.ts'].map(file => ({ path: file, text: '' }))
     expect(staleNames('`net/{b,c}.ts` and `net/*.ts`', files)).toEqual([])
-    expect(staleNames('`net/{b,d}.ts`', files)).toEqual(['ARCHITECTURE.md names net/d.ts, which does not exist'])
+    expect(staleNames('`net/{b,d}.ts`', files)).toEqual(['net/d.ts does not exist'])
   })
 
   test('size', () => {

@@ -1,4 +1,4 @@
-// The commands of Kafka's admin tools that are compared, in order, with the known differences of KNOWN-GAPS.md.
+// The commands of Kafka's admin tools that are compared, in order, with the differences in docs/COMPATIBILITY.md.
 import { FIRST_TIMESTAMP } from './workload.ts'
 
 export interface Step {

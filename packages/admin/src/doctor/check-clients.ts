@@ -79,7 +79,7 @@ function checkUnidentifiedClients(now: TimedScrape): Finding[] {
 
 const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
   malformed: ['were malformed', 'identify the client: TLS, HTTP or a port scanner on the Kafka port causes this'],
-  unknown_api: ['used an unsupported API', 'KNOWN-GAPS.md lists the unsupported APIs; the broker log names the client'],
+  unknown_api: ['used an unsupported API', 'docs/COMPATIBILITY.md lists those APIs; the broker log names the client'],
   unsupported_version: [
     'used an unsupported API version',
     'upgrade clients older than Kafka 2.1; the broker log names them'

@@ -1,5 +1,5 @@
 // The inter-broker protocol: every metadata record and RPC, with its wire name, its shape and its first version.
-// Released entries never change. ARCHITECTURE.md, "Inter-broker protocol", says how to add one.
+// Released entries never change. README.md in this folder says how to add one.
 import * as backup from './backup-shapes.ts'
 import {
   array,
