@@ -3,12 +3,12 @@ import { cpSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { FRANZ_GO } from '../../client-commands.ts'
+import { NO_PYTHON_CLIENTS, pythonWithClients } from '../groups/python-clients.ts'
 import { run, runOk } from '../run.ts'
 import { hasJava, kafkaClasspath, NO_KAFKA } from '../runtimes.ts'
 import type { EnterWith, Entrance } from './entrance.ts'
 
 const CLIENTS = path.join(import.meta.dirname, '../clients')
-const PYTHONS = ['python3', '/usr/bin/python3']
 /** Go compiles its packages first. */
 const PATIENCE_MS = 600_000
 
@@ -22,12 +22,9 @@ const linesOf = (printed: Buffer): readonly string[] => printed.toString().trim(
 
 function withPython(library: 'confluent_kafka' | 'kafka'): EnterWith {
   return async entrance => {
-    for (const python of PYTHONS) {
-      if ((await run(python, ['-c', `import ${library}`])).code !== 0) continue
-      const program = [path.join(CLIENTS, 'secured.py'), library, ...argumentsOf(entrance, false)]
-      return linesOf(await runOk(python, program))
-    }
-    return `no python3 with ${library}`
+    const python = await pythonWithClients()
+    if (python === null) return NO_PYTHON_CLIENTS
+    return linesOf(await runOk(python, [path.join(CLIENTS, 'secured.py'), library, ...argumentsOf(entrance, false)]))
   }
 }
 
