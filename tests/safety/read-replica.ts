@@ -34,7 +34,7 @@ export interface ReadOptions {
   readonly leaderEpoch?: number
 }
 
-/** Throws Violation for a corrupt batch, and rejects if the connection fails. */
+/** Throws Violation for a corrupt or undecided batch, and rejects if the connection fails. */
 export async function readReplica(
   connection: Connection,
   of: PartitionRef,
@@ -65,6 +65,8 @@ export async function readReplica(
     const last = batches.at(-1)
     if (last !== undefined) endOffset = lastOffsetOf(last) + 1
     holds(last === undefined || endOffset > before, 'CORRUPT', () => `${where} served batches below ${before}`)
+    const isStable = last === undefined || Number(last.readBigInt64BE(0)) < part.lastStableOffset
+    holds(isStable, 'LAST_STABLE_OFFSET', () => `${where} served undecided records from ${part.lastStableOffset} on`)
     if (endOffset >= part.highWatermark) return view(null)
     if (endOffset >= part.lastStableOffset) return view(`a transaction is open at ${part.lastStableOffset}`)
     if (last === undefined) return view(`no records at ${endOffset}, below the high watermark ${part.highWatermark}`)
