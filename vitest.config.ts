@@ -36,7 +36,7 @@ const SLOW_STORAGE = [
 /** A worker keeps every file that it has run in memory. Each project gets new workers, so these have their own. */
 const QUICK_GROUPS = {
   'quick-broker': 'packages/broker/test/**/*.test.ts',
-  'quick-clients': 'packages/{apply,cli,client,console,testkit}/test/**/*.test.ts'
+  'quick-clients': 'packages/{admin,apply,backup,cli,client,console,testkit}/test/**/*.test.ts'
 }
 
 /** Unlike a thread, a process returns its memory on exit. V8 would let a heap grow to four times its live data. */

@@ -166,7 +166,7 @@ test('a heartbeat that is never answered', async () => {
   vi.spyOn(GroupCoordinator.prototype, 'heartbeat').mockImplementation(function (this: GroupCoordinator, ...args) {
     return ++count % 100 === 0 ? new Promise(() => {}) : heartbeat.apply(this, args)
   })
-  await expectFound('response')
+  await expectFound('answer')
 })
 
 test('a handler that throws what no rule expects', async () => {

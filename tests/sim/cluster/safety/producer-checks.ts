@@ -23,7 +23,7 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
     const undecided = written.find(({ offset }) => offset >= logStartOffset)?.offset ?? highWatermark
     const what = `${name} has the last stable offset ${lastStableOffset}, and offset ${undecided} is undecided`
     holds(lastStableOffset <= undecided, 'LAST_STABLE_OFFSET', () => what)
-    const readEnd = replica.endFor('committed')
+    const readEnd = replica.readableEndOffset('committed')
     holds(readEnd <= undecided, 'LAST_STABLE_OFFSET', () => `${what}, but read_committed ends at ${readEnd}`)
   }
   // A copy of a compacted log lacks some batches.

@@ -39,7 +39,7 @@ test.each([
     {
       '.git': 'gitdir: first/.git/worktrees/w\n',
       'first/.git/worktrees/w/HEAD': 'ref: refs/heads/w\n',
-      'first/.git/worktrees/w/commondir': '../../..\n',
+      'first/.git/worktrees/w/commondir': '../..\n',
       'first/.git/refs/heads/w': `${COMMIT}\n`
     },
     COMMIT
