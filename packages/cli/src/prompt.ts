@@ -1,7 +1,7 @@
 // Prompts on the terminal for a confirmation or a password.
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
-import type { Io } from './io.ts'
+import type { Call, Io } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
 /**
@@ -22,6 +22,17 @@ export async function confirm({ stdin, stderr }: Io, question: string): Promise<
   } finally {
     lines.close()
   }
+}
+
+/** True with --yes, or if the user confirms. Otherwise reports that nothing was done, such as "nothing was deleted". */
+export async function confirmChange(
+  { io, options }: Call<{ readonly yes?: boolean }>,
+  question: string,
+  verb = 'changed'
+): Promise<boolean> {
+  if (options.yes || (await confirm(io, question))) return true
+  io.stderr.line(`nothing was ${verb}`)
+  return false
 }
 
 /** Reads the first line of stdin; on a terminal, prompts without echo. Throws UsageError. */

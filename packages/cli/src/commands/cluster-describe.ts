@@ -19,16 +19,12 @@ export async function clusterDescribe(call: Call): Promise<number> {
     ['cluster', response.clusterId],
     ['controller', response.controllerId < 0 ? 'none' : `broker ${response.controllerId}`]
   ])
-  printTable(
-    io.stdout,
-    [
-      { title: 'BROKER', value: row => row.id, align: 'right' },
-      { title: 'HOST', value: row => row.host, canTruncate: true },
-      { title: 'PORT', value: row => row.port, align: 'right' },
-      { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true },
-      { title: '', value: row => (row.isController ? 'controller' : row.isThere ? '' : 'DOWN') }
-    ],
-    brokers
-  )
+  printTable(io.stdout, brokers, [
+    { title: 'BROKER', value: row => row.id, align: 'right' },
+    { title: 'HOST', value: row => row.host, canTruncate: true },
+    { title: 'PORT', value: row => row.port, align: 'right' },
+    { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true },
+    { title: '', value: row => (row.isController ? 'controller' : row.isThere ? '' : 'DOWN') }
+  ])
   return ExitCode.ok
 }

@@ -1,4 +1,5 @@
 // `streambus cluster elect`: runs a preferred or, with --unclean, an unclean leader election.
+
 import {
   abbreviatedList,
   diskRecoveryRemedy,
@@ -13,7 +14,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { confirm } from '../prompt.ts'
+import { confirmChange } from '../prompt.ts'
 import { clientSoftware } from '../version.ts'
 
 export interface ElectOptions {
@@ -28,10 +29,7 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
     const isUnclean = options.unclean === true
     const { electable, blocked, unreadable } = await planElection(cluster, clientSoftware(), args, isUnclean)
 
-    if (electable.length > 0 && options.unclean && !(await confirmDataLoss(call, electable))) {
-      io.stderr.line('nothing was changed')
-      return ExitCode.failure
-    }
+    if (electable.length > 0 && options.unclean && !(await confirmDataLoss(call, electable))) return ExitCode.failure
     const results = electable.length === 0 ? [] : await electLeaders(cluster, electable, { isUnclean })
     const elected = [...results, ...blocked]
     if (elected.length > 0 || unreadable.length === 0) report(call, elected)
@@ -45,14 +43,12 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
   })
 }
 
-async function confirmDataLoss(
-  { io, options }: Call<ElectOptions>,
-  electable: readonly PartitionState[]
-): Promise<boolean> {
+async function confirmDataLoss(call: Call<ElectOptions>, electable: readonly PartitionState[]): Promise<boolean> {
+  const { io } = call
   const what = `${counted(electable.length, 'partition')} (${abbreviatedList(electable.map(partitionName))})`
   io.stderr.line(`${what} would lose the records that only the offline replicas have. The loss is permanent,`)
   io.stderr.line('even if those brokers return. Consumers may already have read these records.')
-  return options.yes === true || confirm(io, 'accept the data loss?')
+  return confirmChange(call, 'accept the data loss?')
 }
 
 function report({ io, options }: Call<ElectOptions>, elected: readonly ElectionResult[]): void {
@@ -62,13 +58,9 @@ function report({ io, options }: Call<ElectOptions>, elected: readonly ElectionR
       options.unclean ? 'every partition has a leader' : 'every partition is led by its preferred leader'
     )
   }
-  printTable(
-    io.stdout,
-    [
-      { title: 'PARTITION', value: row => row.partition, canTruncate: true },
-      { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
-      { title: '', value: row => row.problem ?? '', wraps: true }
-    ],
-    elected
-  )
+  printTable(io.stdout, elected, [
+    { title: 'PARTITION', value: row => row.partition, canTruncate: true },
+    { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
+    { title: '', value: row => row.problem ?? '', wraps: true }
+  ])
 }

@@ -18,15 +18,11 @@ export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
   const isHealthy = checks.every(check => check.isHealthy)
   if (options.json) printJson(io.stdout, { status: isHealthy ? 'healthy' : 'unhealthy', checks })
   else {
-    printTable(
-      io.stdout,
-      [
-        { title: 'CHECK', value: row => row.check },
-        { title: 'STATUS', value: row => (row.isHealthy ? 'ok' : 'FAILED') },
-        { title: 'DETAIL', value: row => row.detail, wraps: true }
-      ],
-      checks
-    )
+    printTable(io.stdout, checks, [
+      { title: 'CHECK', value: row => row.check },
+      { title: 'STATUS', value: row => (row.isHealthy ? 'ok' : 'FAILED') },
+      { title: 'DETAIL', value: row => row.detail, wraps: true }
+    ])
   }
   return isHealthy ? ExitCode.ok : ExitCode.failure
 }

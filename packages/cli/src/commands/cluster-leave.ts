@@ -1,11 +1,12 @@
 // `streambus cluster leave`: decommissions a broker by reassigning its partitions and unregistering it.
+
 import { decommissionBroker, type ReassignmentPlan } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
-import { confirm } from '../prompt.ts'
+import { confirm, confirmChange } from '../prompt.ts'
 import { parseInteger } from '../usage-error.ts'
 
 export interface LeaveOptions {
@@ -33,12 +34,11 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
   return ExitCode.ok
 }
 
-async function confirmPlan({ io, options }: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
+async function confirmPlan(call: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
+  const { io, options } = call
   if (!options.json && plan.moves.length > 0) printPlan(io.stdout, plan)
   const fewer = fewerReplicasWarning(plan)
   if (fewer !== null) io.stderr.line(`${fewer}: too few brokers remain`)
   if (options.dryRun) return false
-  if (options.yes || (await confirm(io, `decommission broker ${id}?`))) return true
-  io.stderr.line('nothing was changed')
-  return false
+  return confirmChange(call, `decommission broker ${id}?`)
 }

@@ -62,13 +62,9 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   const left = partitions.length - shown.length
   if (left > 0) sink.line(`${left} partitions of internal topics are hidden; --internal shows them`)
   if (shown.length === 0) return
-  printTable(
-    sink,
-    [
-      { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), canTruncate: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
-    ],
-    shown
-  )
+  printTable(sink, shown, [
+    { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
+  ])
 }

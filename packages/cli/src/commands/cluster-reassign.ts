@@ -1,4 +1,5 @@
 // `streambus cluster reassign`: changes the replication factor or replica placement, after showing the plan.
+
 import {
   alterConfigs,
   awaitReassignments,
@@ -20,7 +21,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
-import { confirm } from '../prompt.ts'
+import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface ReassignOptions {
@@ -118,14 +119,13 @@ function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: C
 }
 
 /** Prints the plan and prompts for confirmation. */
-async function confirmPlan({ io, options }: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
+async function confirmPlan(call: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
+  const { io, options } = call
   if (!options.json) printPlan(io.stdout, plan)
   const fewer = fewerReplicasWarning(plan)
   if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each replica needs its own broker`)
   if (options.dryRun) return false
-  if (options.yes || (await confirm(io, 'start the reassignment?'))) return true
-  io.stderr.line('nothing was changed')
-  return false
+  return confirmChange(call, 'start the reassignment?')
 }
 
 async function cancelReassignments(

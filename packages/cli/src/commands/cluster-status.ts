@@ -52,14 +52,10 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
   const { io, options } = call
   const readRemote = remoteStatusReader(call)
   if (isWatching(call)) {
-    await watchCluster(call, {
-      what: 'the cluster',
-      frame: async cluster => {
-        const status = await readStatus(cluster, readRemote)
-        return printedLines(io.stdout, sink => print(sink, status))
-      }
+    return watchCluster(call, 'the cluster', async cluster => {
+      const status = await readStatus(cluster, readRemote)
+      return printedLines(io.stdout, sink => print(sink, status))
     })
-    return ExitCode.ok
   }
   const status = await withCluster(call, cluster => readStatus(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
@@ -125,6 +121,7 @@ function print(sink: Sink, status: Status): void {
   ])
   printTable(
     sink,
+    brokers.map(broker => rowOf(state, broker)),
     [
       { title: 'BROKER', value: row => row.id, align: 'right' },
       {
@@ -137,8 +134,7 @@ function print(sink: Sink, status: Status): void {
       { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
       { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, canTruncate: true },
       { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true, canOmit: true }
-    ],
-    brokers.map(broker => rowOf(state, broker))
+    ]
   )
   printReassignments(sink, status)
   for (const { problem, wayOut } of findings) {
@@ -167,16 +163,12 @@ function printReassignments(sink: Sink, { state, sizes }: Status): void {
   const shown = moves.slice(0, MOVES_MAX)
   const ids = (brokers: readonly number[]): string => brokers.join(',') || '-'
   sink.line('')
-  printTable<OngoingReassignment>(
-    sink,
-    [
-      { title: 'REASSIGNING', value: partitionName, canTruncate: true },
-      { title: 'ADDING', value: ({ adding }) => ids(adding) },
-      { title: 'REMOVING', value: ({ removing }) => ids(removing) },
-      { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
-    ],
-    shown
-  )
+  printTable<OngoingReassignment>(sink, shown, [
+    { title: 'REASSIGNING', value: partitionName, canTruncate: true },
+    { title: 'ADDING', value: ({ adding }) => ids(adding) },
+    { title: 'REMOVING', value: ({ removing }) => ids(removing) },
+    { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
+  ])
   const copied = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
   sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copied * 100)} % copied`)
 }

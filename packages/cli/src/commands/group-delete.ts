@@ -1,4 +1,5 @@
 // `streambus group delete`: deletes consumer groups after confirmation.
+
 import { deleteGroups, type FailedDeletion } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import { Errors, errorByCode } from '@streambus/protocol'
@@ -7,7 +8,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
-import { confirm } from '../prompt.ts'
+import { confirmChange } from '../prompt.ts'
 
 export interface GroupDeleteOptions {
   readonly yes?: boolean
@@ -28,10 +29,7 @@ export async function deleteConfirmed(
 ): Promise<number> {
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
-  if (!options.yes && !(await confirm(io, questionFor(groupIds, contents)))) {
-    io.stderr.line('nothing was deleted')
-    return ExitCode.failure
-  }
+  if (!(await confirmChange(call, questionFor(groupIds, contents), 'deleted'))) return ExitCode.failure
   const rejected = await withCluster(call, cluster => remove(cluster, groupIds))
   const missing = rejected.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
   const tolerated = new Set(options.ifExists ? missing.map(({ groupId }) => groupId) : [])

@@ -47,12 +47,10 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
     for (const each of found) print(sink, each, options)
   }
   if (isWatching(call)) {
-    const frame = async (cluster: ClusterClient): Promise<string[]> => {
+    return watchCluster(call, wanted.join(', '), async cluster => {
       const found = await readGroups(cluster)
       return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
-    }
-    await watchCluster(call, { what: wanted.join(', '), frame })
-    return ExitCode.ok
+    })
   }
   const found = await withCluster(call, readGroups)
   for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
@@ -104,21 +102,17 @@ function facts(group: GroupDescription): (readonly [string, string | number])[] 
 
 function printPartitions(sink: Sink, { partitions }: GroupLag): void {
   if (partitions.length === 0) return
-  printTable(
-    sink,
-    [
-      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
-      { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
-      { title: 'LAG', value: lagText, align: 'right' },
-      { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', canTruncate: true, canOmit: true },
-      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
-      { title: 'HOST', value: row => row.owner?.host ?? '-', canOmit: true },
-      { title: '', value: row => row.note, wraps: true }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
+    { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
+    { title: 'LAG', value: lagText, align: 'right' },
+    { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', canTruncate: true, canOmit: true },
+    { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
+    { title: 'HOST', value: row => row.owner?.host ?? '-', canOmit: true },
+    { title: '', value: row => row.note, wraps: true }
+  ])
 }
 
 function printMembers(sink: Sink, { members, type }: GroupDescription): void {
@@ -136,23 +130,19 @@ function printMembers(sink: Sink, { members, type }: GroupDescription): void {
       canOmit: true as const
     }
   ]
-  printTable(
-    sink,
-    [
-      { title: 'MEMBER', value: row => row.memberId, canTruncate: true },
-      { title: 'INSTANCE', value: row => row.instanceId ?? '-', canTruncate: true, canOmit: true },
-      { title: 'CLIENT', value: row => row.clientId, canTruncate: true, canOmit: true },
-      { title: 'HOST', value: row => row.host, canOmit: true },
-      {
-        title: 'PARTITIONS',
-        value: row => (row.assignment === null ? '?' : partitionCount(row.assignment)),
-        align: 'right'
-      },
-      { title: 'ASSIGNMENT', value: memberAssignment, canTruncate: true },
-      ...(type === 'consumer' ? epochs : [])
-    ],
-    members
-  )
+  printTable(sink, members, [
+    { title: 'MEMBER', value: row => row.memberId, canTruncate: true },
+    { title: 'INSTANCE', value: row => row.instanceId ?? '-', canTruncate: true, canOmit: true },
+    { title: 'CLIENT', value: row => row.clientId, canTruncate: true, canOmit: true },
+    { title: 'HOST', value: row => row.host, canOmit: true },
+    {
+      title: 'PARTITIONS',
+      value: row => (row.assignment === null ? '?' : partitionCount(row.assignment)),
+      align: 'right'
+    },
+    { title: 'ASSIGNMENT', value: memberAssignment, canTruncate: true },
+    ...(type === 'consumer' ? epochs : [])
+  ])
 }
 
 function memberAssignment({ assignment, assignmentBytes }: MemberDescription): string {

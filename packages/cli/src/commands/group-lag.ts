@@ -31,11 +31,7 @@ export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const measure = measurer(call)
   if (isWatching(call)) {
     const what = call.args.length === 0 ? 'all groups' : call.args.join(', ')
-    await watchCluster(call, {
-      what,
-      frame: async cluster => frameLines(await measure(cluster), io.stdout.size.columns)
-    })
-    return ExitCode.ok
+    return watchCluster(call, what, async cluster => frameLines(await measure(cluster), io.stdout.size.columns))
   }
   const { groups, missingBrokers } = await withCluster(call, measure)
   for (const notice of partialNotice(missingBrokers)) io.stderr.line(`streambus: ${notice}`)

@@ -64,19 +64,17 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
     return rows.filter(({ state }) => isState(state))
   }
   const lines = (rows: readonly Row[]) =>
-    rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))
+    rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, rows, COLUMNS))
   if (isWatching(call)) {
-    await watchCluster(call, {
-      what: 'groups',
-      frame: cluster => readRows(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
-    })
-    return ExitCode.ok
+    return watchCluster(call, 'groups', cluster =>
+      readRows(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
+    )
   }
   const rows = await withCluster(call, readRows)
   for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
-  else printTable(io.stdout, COLUMNS, rows)
+  else printTable(io.stdout, rows, COLUMNS)
   if (!options.json && rows.some(({ type }) => type === 'share')) io.stderr.line(SHARE_GROUPS_HINT)
   return ExitCode.ok
 }

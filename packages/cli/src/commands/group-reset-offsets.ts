@@ -131,18 +131,14 @@ function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): vo
     for (const { topic, partition, new: offset } of rows) io.stdout.line(formatOffset({ topic, partition, offset }))
     return
   }
-  printTable(
-    io.stdout,
-    [
-      { title: 'TOPIC', value: row => row.topic },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'OLD', value: row => row.old ?? '-', align: 'right' },
-      { title: 'NEW', value: row => row.new, align: 'right' },
-      { title: 'CHANGE', value: changeText, align: 'right' },
-      { title: 'LAG', value: row => row.end - row.new, align: 'right' }
-    ],
-    rows
-  )
+  printTable(io.stdout, rows, [
+    { title: 'TOPIC', value: row => row.topic },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'OLD', value: row => row.old ?? '-', align: 'right' },
+    { title: 'NEW', value: row => row.new, align: 'right' },
+    { title: 'CHANGE', value: changeText, align: 'right' },
+    { title: 'LAG', value: row => row.end - row.new, align: 'right' }
+  ])
   const group = printable(args[0] as string)
   if (isDone) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
   else io.stderr.line('dry run: nothing was changed; add --execute to commit the new offsets')

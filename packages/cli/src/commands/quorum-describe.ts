@@ -30,6 +30,7 @@ export async function quorumDescribe(call: Call): Promise<number> {
     id === leaderId ? 'leader' : voters.some(each => each.id === id) ? 'voter' : 'observer'
   printTable(
     io.stdout,
+    [...voters, ...observers],
     [
       { title: 'BROKER', value: row => row.id, align: 'right' },
       { title: 'ROLE', value: row => roleOf(row.id) },
@@ -37,8 +38,7 @@ export async function quorumDescribe(call: Call): Promise<number> {
       { title: 'LAST FETCH', value: row => ago(row.heardMs), align: 'right' },
       { title: 'LAST CAUGHT UP', value: row => ago(row.caughtUpMs), align: 'right' },
       { title: 'DIRECTORY', value: row => row.directoryId, canTruncate: true, canOmit: true }
-    ],
-    [...voters, ...observers]
+    ]
   )
   return ExitCode.ok
 }

@@ -1,4 +1,5 @@
 // `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
+
 import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,
@@ -12,7 +13,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
-import { type Column, printJson, printTable } from '../output/table.ts'
+import { type Column, printJson, printResult, printTable } from '../output/table.ts'
 import { confirm } from '../prompt.ts'
 import { KafkaStore } from '../redrive/kafka-store.ts'
 import type { Sink } from '../sink.ts'
@@ -147,7 +148,7 @@ function printLetters(sink: Sink, { letters }: DeadLetterReport, isDryRun: boole
   ]
   if (letters.some(({ reason }) => reason !== null))
     columns.push({ title: 'REASON', value: ({ reason }) => reason ?? '', wraps: true })
-  if (letters.length > 0) printTable(sink, columns, letters)
+  if (letters.length > 0) printTable(sink, letters, columns)
 }
 
 function jobsText(report: DeadLetterReport): string {

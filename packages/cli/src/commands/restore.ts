@@ -1,4 +1,5 @@
 // `streambus restore`: copies a backup, or a cut in an object store, into empty log directories and checks the copy.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -111,14 +112,10 @@ function printCuts({ io, options }: Call<RestoreOptions>, cuts: readonly { name:
     printJson(io.stdout, rows)
     return ExitCode.ok
   }
-  printTable(
-    io.stdout,
-    [
-      { title: 'CUT', value: ({ name }) => name },
-      { title: 'TIME', value: ({ atMs }) => formatTimestamp(atMs) },
-      { title: 'AGE', value: ({ atMs }) => formatDuration(Math.max(nowMs - atMs, 0)), align: 'right' }
-    ],
-    cuts
-  )
+  printTable(io.stdout, cuts, [
+    { title: 'CUT', value: ({ name }) => name },
+    { title: 'TIME', value: ({ atMs }) => formatTimestamp(atMs) },
+    { title: 'AGE', value: ({ atMs }) => formatDuration(Math.max(nowMs - atMs, 0)), align: 'right' }
+  ])
   return ExitCode.ok
 }

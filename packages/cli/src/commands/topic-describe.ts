@@ -79,29 +79,21 @@ function print(sink: Sink, { name, id, configs, keeps, partitions }: Description
     ['changed settings', settings.join(', ') || 'none'],
     ...(keeps === null ? [] : [['keeps', keeps] as const])
   ])
-  printTable(
-    sink,
-    [
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
-      { title: 'EPOCH', value: row => row.leaderEpoch, align: 'right' },
-      { title: 'REPLICAS', value: row => row.replicas.join(','), canTruncate: true },
-      { title: 'IN SYNC', value: row => row.inSync.join(','), canTruncate: true },
-      { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
-      { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
+    { title: 'EPOCH', value: row => row.leaderEpoch, align: 'right' },
+    { title: 'REPLICAS', value: row => row.replicas.join(','), canTruncate: true },
+    { title: 'IN SYNC', value: row => row.inSync.join(','), canTruncate: true },
+    { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
+    { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
+  ])
   if (partitions.every(({ remote }) => remote === undefined)) return
   sink.line('')
-  printTable(
-    sink,
-    [
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'LOCAL FIRST', value: row => row.remote?.localStartOffset ?? '?', align: 'right' },
-      { title: 'REMOTE SIZE', value: row => formatBytes(row.remote?.sizeBytes ?? -1), align: 'right' },
-      { title: 'UPLOAD LAG', value: row => uploadLagText(row.remote), align: 'right' }
-    ],
-    partitions
-  )
+  printTable(sink, partitions, [
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'LOCAL FIRST', value: row => row.remote?.localStartOffset ?? '?', align: 'right' },
+    { title: 'REMOTE SIZE', value: row => formatBytes(row.remote?.sizeBytes ?? -1), align: 'right' },
+    { title: 'UPLOAD LAG', value: row => uploadLagText(row.remote), align: 'right' }
+  ])
 }

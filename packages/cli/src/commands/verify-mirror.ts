@@ -100,32 +100,24 @@ async function brokersOf(cluster: ClusterClient): Promise<string> {
 }
 
 function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups, warnings, problems }: Report): void {
-  printTable(
-    io.stdout,
-    [
-      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
-      { title: 'PARTITION', value: row => row.partition, align: 'right' },
-      { title: 'RECORDS', value: row => row.records, align: 'right' },
-      { title: 'EXTRA', value: row => row.extra, align: 'right' },
-      { title: 'STATUS', value: row => (row.firstMissing === null ? 'complete' : 'incomplete') }
-    ],
-    partitions
-  )
+  printTable(io.stdout, partitions, [
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+    { title: 'PARTITION', value: row => row.partition, align: 'right' },
+    { title: 'RECORDS', value: row => row.records, align: 'right' },
+    { title: 'EXTRA', value: row => row.extra, align: 'right' },
+    { title: 'STATUS', value: row => (row.firstMissing === null ? 'complete' : 'incomplete') }
+  ])
   if (groups.length > 0) {
     io.stdout.line('')
-    printTable(
-      io.stdout,
-      [
-        { title: 'GROUP', value: row => row.group, canTruncate: true },
-        { title: 'TOPIC', value: row => row.topic, canTruncate: true },
-        { title: 'PARTITION', value: row => row.partition, align: 'right' },
-        { title: 'SOURCE', value: row => row.source, align: 'right' },
-        { title: 'TRANSLATED', value: row => row.translated ?? '?', align: 'right' },
-        { title: 'TARGET', value: row => row.target ?? '-', align: 'right' },
-        { title: 'STATUS', value: row => row.status }
-      ],
-      groups
-    )
+    printTable(io.stdout, groups, [
+      { title: 'GROUP', value: row => row.group, canTruncate: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
+      { title: 'PARTITION', value: row => row.partition, align: 'right' },
+      { title: 'SOURCE', value: row => row.source, align: 'right' },
+      { title: 'TRANSLATED', value: row => row.translated ?? '?', align: 'right' },
+      { title: 'TARGET', value: row => row.target ?? '-', align: 'right' },
+      { title: 'STATUS', value: row => row.status }
+    ])
   }
   for (const warning of warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   for (const problem of problems) io.stderr.line(`streambus: ${printable(problem)}`)

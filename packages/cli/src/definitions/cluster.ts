@@ -139,14 +139,14 @@ export function defineFeature(definition: Definition): void {
   feature
     .command('list')
     .description('list all features and their levels')
-    .action(lazy(definition, async () => (await import('../commands/feature-list.ts')).featureList))
+    .action(lazy(definition, async () => (await import('../commands/feature.ts')).featureList))
     .addHelpText('after', `${examples([['streambus feature list', '']])}\n${FEATURE_HELP}`)
 
   feature
     .command('set <feature=level...>')
     .description('upgrade or downgrade feature levels online, atomically')
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/feature-set.ts')).featureSet))
+    .action(lazy(definition, async () => (await import('../commands/feature.ts')).featureSet))
     .addHelpText(
       'after',
       `${examples([

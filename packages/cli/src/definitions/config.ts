@@ -14,14 +14,14 @@ export function defineConfig(definition: Definition): void {
     .command('describe <kind> <name>')
     .description('show settings that differ from their default')
     .option('-a, --all', 'show all settings')
-    .action(lazy(definition, async () => (await import('../commands/config-describe.ts')).configDescribe))
+    .action(lazy(definition, async () => (await import('../commands/config.ts')).configDescribe))
     .addHelpText('after', `${examples([['streambus config describe broker 1 --all', '']])}\n\n${HELP}`)
 
   config
     .command('set <kind> <name> <setting=value...>')
     .description('change settings')
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/config-set.ts')).configSet))
+    .action(lazy(definition, async () => (await import('../commands/config.ts')).configSet))
     .addHelpText(
       'after',
       `${examples([['streambus config set topic orders retention.ms=12h', '']])}\n\n${HELP}${SETTINGS_HELP}`
@@ -31,6 +31,6 @@ export function defineConfig(definition: Definition): void {
     .command('delete <kind> <name> <setting...>')
     .description('reset settings to their defaults')
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/config-delete.ts')).configDelete))
+    .action(lazy(definition, async () => (await import('../commands/config.ts')).configDelete))
     .addHelpText('after', `${examples([['streambus config delete topic orders retention.ms', '']])}\n\n${HELP}`)
 }

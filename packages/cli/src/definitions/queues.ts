@@ -25,13 +25,13 @@ export function defineQueues(definition: Definition): void {
     .description('delete share groups without workers, and their state; the records stay in their topics')
     .option('-y, --yes', 'skip the confirmation prompt')
     .option('--if-exists', 'do not fail if a share group does not exist')
-    .action(lazy(definition, async () => (await import('../commands/queues-delete.ts')).queuesDelete))
+    .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesDelete))
     .addHelpText('after', examples([['streambus queues delete mailers', 'prompts first; cannot be undone']]))
 }
 
 function defineList(definition: Definition, queues: Command): void {
   withWatch(queues.command('list', { isDefault: true }).description('list all queues with their backlog (the default)'))
-    .action(lazy(definition, async () => (await import('../commands/queues-list.ts')).queuesList))
+    .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesList))
     .addHelpText(
       'after',
       `${examples([
@@ -43,7 +43,7 @@ function defineList(definition: Definition, queues: Command): void {
 
 function defineDescribe(definition: Definition, queues: Command): void {
   withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, workers and settings'))
-    .action(lazy(definition, async () => (await import('../commands/queues-describe.ts')).queuesDescribe))
+    .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesDescribe))
     .addHelpText('after', `${examples([['streambus queues describe mailers', '']])}\n\n${LEGEND}`)
 }
 
@@ -52,7 +52,7 @@ function defineReset(definition: Definition, queues: Command): void {
     .command('reset-offsets <group>')
     .description('restart a queue without workers at other offsets; a dry run unless --execute is given')
   withResetOptions(command)
-    .action(lazy(definition, async () => (await import('../commands/queues-reset-offsets.ts')).queuesResetOffsets))
+    .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesResetOffsets))
     .addHelpText(
       'after',
       `${examples([

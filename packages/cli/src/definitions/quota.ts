@@ -13,7 +13,7 @@ export function defineQuota(definition: Definition): void {
   quota
     .command('list')
     .description('list all quotas')
-    .action(lazy(definition, async () => (await import('../commands/quota-list.ts')).quotaList))
+    .action(lazy(definition, async () => (await import('../commands/quota.ts')).quotaList))
     .addHelpText('after', examples([['streambus quota list', '']]))
   withEntity(quota.command('set'))
     .description('set quotas for a user, a client id, or their defaults')
@@ -21,7 +21,7 @@ export function defineQuota(definition: Definition): void {
     .option('--fetch <size>', 'fetch rate in bytes per second')
     .option('--requests <percent>', "share of the broker's request time, in percent")
     .option('--changes <number>', 'partitions created or deleted per second (controller_mutation_rate)')
-    .action(lazy(definition, async () => (await import('../commands/quota-set.ts')).quotaSet))
+    .action(lazy(definition, async () => (await import('../commands/quota.ts')).quotaSet))
     .addHelpText(
       'after',
       `${examples([
@@ -32,7 +32,7 @@ export function defineQuota(definition: Definition): void {
     )
   withEntity(quota.command('remove'))
     .description('remove all quotas of a user, a client id, or a user and client id pair')
-    .action(lazy(definition, async () => (await import('../commands/quota-remove.ts')).quotaRemove))
+    .action(lazy(definition, async () => (await import('../commands/quota.ts')).quotaRemove))
     .addHelpText('after', examples([['streambus quota remove --user alice', '']]))
 }
 

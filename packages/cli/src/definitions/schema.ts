@@ -11,14 +11,14 @@ export function defineSchema(definition: Definition): void {
   schema
     .command('list')
     .description('list subjects')
-    .action(lazy(definition, async () => (await import('../commands/schema-list.ts')).schemaList))
+    .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaList))
     .addHelpText('after', examples([['streambus schema list', '']]))
 
   schema
     .command('show <subject>')
     .description('print a schema')
     .option('--number <n>', 'the version to print (default: the latest)', integerOption('--number', 1))
-    .action(lazy(definition, async () => (await import('../commands/schema-show.ts')).schemaShow))
+    .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaShow))
     .addHelpText('after', `${examples([['streambus schema show orders-value > order.avsc', '']])}\n\n${SUBJECTS}`)
 
   schema
@@ -37,7 +37,7 @@ export function defineSchema(definition: Definition): void {
       collect
     )
     .option('--dry-run', 'only check compatibility; exit code 1 with the reasons if incompatible')
-    .action(lazy(definition, async () => (await import('../commands/schema-register.ts')).schemaRegister))
+    .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaRegister))
     .addHelpText(
       'after',
       `${examples([
@@ -63,13 +63,13 @@ function defineChanges(definition: Definition, schema: Command): void {
     .description("show or change the compatibility level of a subject, or the registry's default")
     .option('--set <level>', 'NONE, BACKWARD, FORWARD or FULL; the last three also with _TRANSITIVE')
     .addOption(new Option('--reset', 'remove the configuration, so that the default applies').conflicts('set'))
-    .action(lazy(definition, async () => (await import('../commands/schema-compatibility.ts')).schemaCompatibility))
+    .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaCompatibility))
     .addHelpText('after', examples([['streambus schema compatibility orders-value --set FULL', '']]))
 
   schema
     .command('delete <subject>')
     .description('soft-delete a subject or one version; consumers can still fetch the schemas by id')
     .option('--number <n>', 'only this version', integerOption('--number', 1))
-    .action(lazy(definition, async () => (await import('../commands/schema-delete.ts')).schemaDelete))
+    .action(lazy(definition, async () => (await import('../commands/schema.ts')).schemaDelete))
     .addHelpText('after', examples([['streambus schema delete orders-value --number 2', '']]))
 }

@@ -30,7 +30,7 @@ function withResources(command: Command): Command {
 function defineList(definition: Definition, acl: Command): void {
   withResources(acl.command('list [principal]'))
     .description('list ACLs, optionally filtered by principal or resource')
-    .action(lazy(definition, async () => (await import('../commands/acl-list.ts')).aclList))
+    .action(lazy(definition, async () => (await import('../commands/acl.ts')).aclList))
     .addHelpText(
       'after',
       examples([
@@ -46,7 +46,7 @@ function defineAdd(definition: Definition, acl: Command): void {
     .option('--prefix', 'match resource names by prefix (pattern type PREFIXED)')
     .option('--deny', 'deny instead of allow; a deny ACL overrides every allow ACL')
     .option('--host <address>', 'only for requests from this IP address')
-    .action(lazy(definition, async () => (await import('../commands/acl-add.ts')).aclAdd))
+    .action(lazy(definition, async () => (await import('../commands/acl.ts')).aclAdd))
     .addHelpText(
       'after',
       `${examples([
@@ -66,7 +66,7 @@ function defineRemove(definition: Definition, acl: Command): void {
     .option('--deny', 'only deny ACLs')
     .option('--host <address>', 'only ACLs for this IP address')
     .option('-y, --yes', 'skip the confirmation prompt')
-    .action(lazy(definition, async () => (await import('../commands/acl-remove.ts')).aclRemove))
+    .action(lazy(definition, async () => (await import('../commands/acl.ts')).aclRemove))
     .addHelpText(
       'after',
       examples([
@@ -80,7 +80,7 @@ function defineTest(definition: Definition, acl: Command): void {
   withResources(acl.command('test <principal> <operation>'))
     .description('test whether a principal is authorized and print the deciding ACL; exit code 1 if denied')
     .option('--host <address>', 'the client IP address to test with')
-    .action(lazy(definition, async () => (await import('../commands/acl-test.ts')).aclTest))
+    .action(lazy(definition, async () => (await import('../commands/acl.ts')).aclTest))
     .addHelpText('after', `${examples([['streambus acl test alice write --topic orders', '']])}${ACL_HELP}`)
 }
 
@@ -94,10 +94,10 @@ export function defineUser(definition: Definition): void {
   user
     .command('list')
     .description('list SCRAM users')
-    .action(lazy(definition, async () => (await import('../commands/user-list.ts')).userList))
+    .action(lazy(definition, async () => (await import('../commands/user.ts')).userList))
     .addHelpText('after', examples([['streambus user list', '']]))
   withPassword(user.command('add <name>').description('add a user with a password'))
-    .action(lazy(definition, async () => (await import('../commands/user-add.ts')).userAdd))
+    .action(lazy(definition, async () => (await import('../commands/user.ts')).userAdd))
     .addHelpText(
       'after',
       `${examples([
@@ -107,12 +107,12 @@ export function defineUser(definition: Definition): void {
       ])}${PASSWORD_HELP}`
     )
   withPassword(user.command('set-password <name>').description('change the password of a user'))
-    .action(lazy(definition, async () => (await import('../commands/user-set-password.ts')).userSetPassword))
+    .action(lazy(definition, async () => (await import('../commands/user.ts')).userSetPassword))
     .addHelpText('after', `${examples([['streambus user set-password alice', '']])}${PASSWORD_HELP}`)
   user
     .command('delete <name>')
     .description('delete a user; new connections fail to authenticate, and existing ones stay open')
-    .action(lazy(definition, async () => (await import('../commands/user-delete.ts')).userDelete))
+    .action(lazy(definition, async () => (await import('../commands/user.ts')).userDelete))
     .addHelpText('after', examples([['streambus user delete alice', '']]))
 }
 

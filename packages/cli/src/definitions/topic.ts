@@ -18,7 +18,7 @@ function defineReaders(definition: Definition, topic: Command): void {
     .command('list')
     .description('list all topics')
     .option(...INTERNAL_OPTION)
-    .action(lazy(definition, async () => (await import('../commands/topic-list.ts')).topicList))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicList))
     .addHelpText('after', examples([["streambus topic list --json | jq -r '.[].name'", 'names only']]))
 
   topic
@@ -45,7 +45,7 @@ function defineCreate(definition: Definition, topic: Command): void {
     .option('-c, --config <name=value>', 'a topic setting (repeatable)', collect)
     .option('--if-not-exists', 'do not fail if a topic already exists')
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/topic-create.ts')).topicCreate))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicCreate))
     .addHelpText(
       'after',
       examples([
@@ -60,7 +60,7 @@ function defineDelete(definition: Definition, topic: Command): void {
     .command('delete <name...>')
     .description('delete topics and all their records')
     .option('--if-exists', 'do not fail if a topic does not exist')
-    .action(lazy(definition, async () => (await import('../commands/topic-delete.ts')).topicDelete))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicDelete))
     .addHelpText('after', examples([['streambus topic delete orders clicks', 'cannot be undone']]))
 }
 
@@ -72,7 +72,7 @@ function defineAlter(definition: Definition, topic: Command): void {
     .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
     .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
     .option('--dry-run', 'validate without changing anything')
-    .action(lazy(definition, async () => (await import('../commands/topic-alter.ts')).topicAlter))
+    .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicAlter))
     .addHelpText(
       'after',
       examples([

@@ -18,7 +18,7 @@ function defineList(definition: Definition, txn: Command): void {
     .option('--state <state>', 'only ids in this state, such as Ongoing or CompleteAbort (repeatable)', collect)
     .option('--open', 'only ids with an open transaction')
   withWatch(command)
-    .action(lazy(definition, async () => (await import('../commands/txn-list.ts')).txnList))
+    .action(lazy(definition, async () => (await import('../commands/txn.ts')).txnList))
     .addHelpText(
       'after',
       examples([
@@ -32,7 +32,7 @@ function defineDescribe(definition: Definition, txn: Command): void {
   txn
     .command('describe <id...>')
     .description('show state, producer, age and partitions of transactional ids')
-    .action(lazy(definition, async () => (await import('../commands/txn-describe.ts')).txnDescribe))
+    .action(lazy(definition, async () => (await import('../commands/txn.ts')).txnDescribe))
     .addHelpText('after', examples([['streambus txn describe billing-1', '']]))
 }
 
@@ -41,7 +41,7 @@ function defineFindHanging(definition: Definition, txn: Command): void {
     .command('find-hanging')
     .description('find hanging transactions: open in a partition, but unknown to their coordinator')
     .option('-t, --topic <topic[:0,1,…]>', 'only this topic, or some of its partitions (repeatable)', collect)
-    .action(lazy(definition, async () => (await import('../commands/txn-find-hanging.ts')).txnFindHanging))
+    .action(lazy(definition, async () => (await import('../commands/txn.ts')).txnFindHanging))
     .addHelpText(
       'after',
       `${examples([
@@ -61,7 +61,7 @@ function defineAbort(definition: Definition, txn: Command): void {
     .option('--hanging', 'abort the transactions that `streambus txn find-hanging` reports')
     .option('-t, --topic <topic[:0,1,…]>', 'with --hanging: only in this topic or partition (repeatable)', collect)
     .option('-y, --yes', 'skip the confirmation prompt')
-    .action(lazy(definition, async () => (await import('../commands/txn-abort.ts')).txnAbort))
+    .action(lazy(definition, async () => (await import('../commands/txn.ts')).txnAbort))
     .addHelpText(
       'after',
       `${examples([

@@ -6,15 +6,11 @@ import { printTable } from './table.ts'
 
 const ROWS_MAX = 20
 export function printPlan(sink: Sink, { moves, bytes }: ReassignmentPlan): void {
-  printTable(
-    sink,
-    [
-      { title: 'PARTITION', value: partitionName, canTruncate: true },
-      { title: 'CURRENT', value: ({ replicas }) => replicas.join(',') },
-      { title: 'TARGET', value: ({ target }) => target.join(',') }
-    ],
-    moves.slice(0, ROWS_MAX)
-  )
+  printTable(sink, moves.slice(0, ROWS_MAX), [
+    { title: 'PARTITION', value: partitionName, canTruncate: true },
+    { title: 'CURRENT', value: ({ replicas }) => replicas.join(',') },
+    { title: 'TARGET', value: ({ target }) => target.join(',') }
+  ])
   if (moves.length > ROWS_MAX) sink.line(`and ${moves.length - ROWS_MAX} more`)
   sink.line(`to reassign: ${counted(moves.length, 'partition')}; to copy: ${formatBytes(bytes)}`)
 }

@@ -1,6 +1,9 @@
 // Prints tables, lists of facts and JSON, fitted to the width of the terminal.
+
 import { styleText } from 'node:util'
 import { printable } from '@streambus/admin/format'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
 import type { Sink } from '../sink.ts'
 import { wrapText } from './wrap.ts'
 
@@ -94,7 +97,7 @@ function truncateMiddle(text: string, width: number): string {
 }
 
 /** On a terminal, the table is fitted to the width and has a bold header. Piped output is never truncated. */
-export function printTable<Row>(sink: Sink, columns: readonly Column<Row>[], rows: readonly Row[]): void {
+export function printTable<Row>(sink: Sink, rows: readonly Row[], columns: readonly Column<Row>[]): void {
   const [title = '', ...lines] = renderTable(columns, rows, sink.size.columns)
   sink.line(bold(sink, title))
   for (const line of lines) sink.line(line)
@@ -126,4 +129,24 @@ export function printIndented(sink: Sink, text: string): void {
 /** Prints one indented JSON document. */
 export function printJson(sink: Sink, value: unknown): void {
   sink.line(JSON.stringify(value, null, 2))
+}
+
+/** Ends a successful command: prints `value` with --json, and otherwise `text`, which is one line or several. */
+export function printResult({ io, options }: Call, value: unknown, text: string | readonly string[]): number {
+  if (options.json) printJson(io.stdout, value)
+  else for (const line of [text].flat()) io.stdout.line(line)
+  return ExitCode.ok
+}
+
+/** Ends a list command: prints the rows as JSON or as a table. `emptyNotice`, on stderr, replaces an empty table. */
+export function printList<Row>(
+  { io, options }: Call,
+  rows: readonly Row[],
+  emptyNotice: string | null,
+  columns: readonly Column<Row>[]
+): number {
+  if (options.json) printJson(io.stdout, rows)
+  else if (rows.length === 0 && emptyNotice !== null) io.stderr.line(emptyNotice)
+  else printTable(io.stdout, rows, columns)
+  return ExitCode.ok
 }

@@ -1,9 +1,11 @@
 // Implements --watch: redraws a command's output in place until Ctrl-C.
+
 import { Writable } from 'node:stream'
 import { formatTimestamp, printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'
 import { type ClusterClient, isRetriable } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
@@ -104,11 +106,12 @@ export function isWatching({ io, options }: Call<WatchOptions>): boolean {
   return true
 }
 
-/** Redraws `frame` under a title line until interrupted. */
+/** Redraws `frame` under a title line until interrupted. Resolves with the exit code. */
 export async function watchCluster(
   call: Call<WatchOptions>,
-  { what, frame }: { readonly what: string; readonly frame: (cluster: ClusterClient) => Promise<readonly string[]> }
-): Promise<void> {
+  title: string,
+  frame: (cluster: ClusterClient) => Promise<readonly string[]>
+): Promise<number> {
   const { io, options } = call
   const intervalMs = options.interval ?? INTERVAL_MS
   const stop = Promise.withResolvers<void>()
@@ -122,7 +125,7 @@ export async function watchCluster(
         frame: async () => {
           const lines = await frame(cluster)
           const now = formatTimestamp(io.clock.wallMs())
-          return [`${now}  Ctrl-C to exit; every ${intervalMs} ms: ${what}`, '', ...lines]
+          return [`${now}  Ctrl-C to exit; every ${intervalMs} ms: ${title}`, '', ...lines]
         },
         abort() {
           isStopped = true
@@ -134,6 +137,7 @@ export async function watchCluster(
   )
   // An interrupt must not wait for an unresponsive broker.
   await Promise.race([watching, stop.promise])
+  return ExitCode.ok
 }
 
 /** A sink with the width of another one, but without terminal styles. */

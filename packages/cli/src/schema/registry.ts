@@ -1,16 +1,12 @@
 // A client for the schema registry on a broker's admin port.
-import type { SchemaReference } from '@streambus/admin/changes'
+
 import { type AdminAddress, requestJson } from '@streambus/admin/monitoring'
+import type { RegisteredSchema as SchemaResponse } from '@streambus/schema-registry/codec'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import type { Call, Io } from '../io.ts'
 
-export interface RegisteredSchema {
+export interface RegisteredSchema extends SchemaResponse {
   readonly subject: string
-  readonly version: number
-  readonly id: number
-  readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF'
-  readonly schema: string
-  readonly references?: readonly SchemaReference[]
 }
 
 /** An environment variable, because other users can read command-line arguments. */

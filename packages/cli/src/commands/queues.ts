@@ -1,4 +1,5 @@
-// Reads and prints job queues, once or with --watch until interrupted.
+// `streambus queues`: lists, describes, resets and deletes job queues (share groups).
+import { deleteShareGroups, SHARE_OFFSETS } from '@streambus/admin'
 import { formatDuration, partialNotice, printable, UNKNOWN } from '@streambus/admin/format'
 import {
   adminQueues,
@@ -15,11 +16,39 @@ import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
-import { bold, type Column, printFacts, printJson, printTable } from './table.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from './watch.ts'
+import { deleteConfirmed, type GroupDeleteOptions } from './group-delete.ts'
+import { type GroupResetOptions, resetOffsets } from './group-reset-offsets.ts'
 
-export type QueuesCall = Call<WatchOptions & AdminOption>
+export function queuesList(call: QueuesCall): Promise<number> {
+  return showQueues(call, reader => reader.list(), printQueues)
+}
+
+export function queuesDescribe(call: QueuesCall): Promise<number> {
+  return showQueues(
+    call,
+    reader => reader.describe([...new Set(call.args)]),
+    (sink, queues) => {
+      for (const [at, queue] of queues.entries()) {
+        if (at > 0) sink.line('')
+        printQueue(sink, queue)
+      }
+    }
+  )
+}
+
+/** Shows new start offsets for a share group, and sets them with --execute. */
+export function queuesResetOffsets(call: Call<GroupResetOptions>): Promise<number> {
+  return resetOffsets(call, SHARE_OFFSETS)
+}
+
+export function queuesDelete(call: Call<GroupDeleteOptions>): Promise<number> {
+  return deleteConfirmed(call, 'the state of all unfinished jobs', deleteShareGroups)
+}
+
+type QueuesCall = Call<WatchOptions & AdminOption>
 
 /** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
 const ADMIN_TIMEOUT_MS = 10_000
@@ -30,7 +59,7 @@ interface Source {
   readonly notices: readonly string[]
 }
 
-export async function showQueues<Each extends Queue>(
+async function showQueues<Each extends Queue>(
   call: QueuesCall,
   read: (reader: QueueReader) => Promise<Queues<Each>>,
   print: (sink: Sink, queues: readonly Each[]) => void
@@ -44,12 +73,10 @@ export async function showQueues<Each extends Queue>(
     return { queues, missingBrokers, notices: [...source.notices, ...partialNotice(missingBrokers), ...none] }
   }
   if (isWatching(call)) {
-    const frame = async (cluster: ClusterClient): Promise<string[]> => {
+    return watchCluster(call, call.args.join(', ') || 'queues', async cluster => {
       const { queues, notices } = await readQueues(cluster)
       return [...notices, ...(queues.length === 0 ? [] : printedLines(io.stdout, sink => print(sink, queues)))]
-    }
-    await watchCluster(call, { what: call.args.join(', ') || 'queues', frame })
-    return ExitCode.ok
+    })
   }
   const { queues, missingBrokers, notices } = await withCluster(call, readQueues)
   for (const notice of notices) io.stderr.line(`streambus: ${notice}`)
@@ -93,17 +120,17 @@ const STATS_COLUMNS: readonly Column<QueueStats>[] = [
   { ...count<QueueStats>('DEAD', row => row.totals?.deadLettered), canOmit: true }
 ]
 
-export function printQueues(sink: Sink, queues: readonly Queue[]): void {
+function printQueues(sink: Sink, queues: readonly Queue[]): void {
   const columns: readonly Column<Queue>[] = [
     { title: 'GROUP', value: row => row.group, canTruncate: true },
     count('WORKERS', row => row.workers),
     ...STATS_COLUMNS,
     { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true, canOmit: true }
   ]
-  printTable(sink, columns, queues)
+  printTable(sink, queues, columns)
 }
 
-export function printQueue(sink: Sink, queue: QueueDetails): void {
+function printQueue(sink: Sink, queue: QueueDetails): void {
   const { group, partitions, members } = queue
   sink.line(bold(sink, `Queue ${printable(group)}`))
   printFacts(sink, facts(queue))
@@ -115,20 +142,16 @@ export function printQueue(sink: Sink, queue: QueueDetails): void {
   ]
   if (partitions.length > 0) {
     sink.line('')
-    printTable(sink, columns, partitions)
+    printTable(sink, partitions, columns)
   }
   if (members.length === 0) return
   sink.line('')
-  printTable(
-    sink,
-    [
-      { title: 'WORKER', value: row => row.clientId, canTruncate: true },
-      { title: 'HOST', value: row => row.clientHost },
-      { title: 'MEMBER', value: row => row.memberId, canTruncate: true, canOmit: true },
-      { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true }
-    ],
-    members
-  )
+  printTable(sink, members, [
+    { title: 'WORKER', value: row => row.clientId, canTruncate: true },
+    { title: 'HOST', value: row => row.clientHost },
+    { title: 'MEMBER', value: row => row.memberId, canTruncate: true, canOmit: true },
+    { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true }
+  ])
 }
 
 function facts(queue: QueueDetails): (readonly [string, string | number])[] {

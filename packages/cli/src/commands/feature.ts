@@ -1,0 +1,34 @@
+// `streambus feature`: lists and sets the levels of the cluster's features.
+
+import { describeFeatures, updateFeatures } from '@streambus/admin'
+import { printable } from '@streambus/admin/format'
+import { withCluster, withController } from '../cluster.ts'
+import type { Call } from '../io.ts'
+import { printList, printResult } from '../output/table.ts'
+import { parseInteger, parsePairs } from '../usage-error.ts'
+import { clientSoftware } from '../version.ts'
+
+export async function featureList(call: Call): Promise<number> {
+  const features = await withCluster(call, cluster => describeFeatures(cluster, clientSoftware()))
+  return printList(call, features, null, [
+    { title: 'FEATURE', value: row => row.name, canTruncate: true },
+    { title: 'LEVEL', value: row => (row.level === 0 ? 'off' : row.level), align: 'right' },
+    { title: 'SUPPORTED', value: row => `${row.minLevel} to ${row.maxLevel}`, align: 'right' }
+  ])
+}
+
+const LEVEL_MAX = 32_767
+
+/** Raises or lowers protocol features of the cluster, either all of them or none. */
+export async function featureSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
+  const { io, args, options } = call
+  const wanted = parsePairs(args, 'feature').map(({ name, value }) => {
+    return { name: name.trim(), level: parseInteger(value.trim(), name, { min: 0, max: LEVEL_MAX }) }
+  })
+  const validateOnly = options.dryRun ?? false
+  const warning = await withController(call, cluster => updateFeatures(cluster, clientSoftware(), wanted, validateOnly))
+  if (warning) io.stderr.line(`streambus: warning: ${printable(warning)}`)
+  const levels = wanted.map(({ name, level }) => `${name}=${level}`).join(', ')
+  const text = `${validateOnly ? 'valid (dry run)' : 'set'}: ${levels}`
+  return printResult(call, { set: wanted, dryRun: validateOnly }, text)
+}

@@ -1,0 +1,130 @@
+// `streambus schema`: manages the subjects of the schema registry. `schema types` is in schema-types.ts.
+
+import fs from 'node:fs'
+import path from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { registryPath } from '@streambus/admin'
+import type { SchemaReference } from '@streambus/admin/changes'
+import { decodeText } from '@streambus/base'
+import type { AdminOption } from '../admin-port.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call, Io } from '../io.ts'
+import { printIndented, printJson, printList, printResult } from '../output/table.ts'
+import { type RegisteredSchema, SchemaRegistry } from '../schema/registry.ts'
+import { UsageError } from '../usage-error.ts'
+
+export async function schemaList(call: Call<AdminOption>): Promise<number> {
+  const registry = await SchemaRegistry.of(call)
+  const schemas = await registry.request<readonly RegisteredSchema[]>('/schemas?latestOnly=true')
+  const rows = schemas.map(({ subject, version, id, schemaType: type = 'AVRO' }) => ({ subject, type, version, id }))
+  return printList(call, rows, null, [
+    { title: 'SUBJECT', value: row => row.subject },
+    { title: 'TYPE', value: row => row.type },
+    { title: 'VERSION', value: row => row.version, align: 'right' },
+    { title: 'ID', value: row => row.id, align: 'right' }
+  ])
+}
+
+/** The text of a schema, as a file that `schema register` takes. */
+export async function schemaShow(call: Call<AdminOption & { readonly number?: number }>): Promise<number> {
+  const { io, args, options } = call
+  const registry = await SchemaRegistry.of(call)
+  const found = await registry.version(args[0] as string, options.number ?? 'latest')
+  if (options.json) printJson(io.stdout, { ...found, schemaType: found.schemaType ?? 'AVRO' })
+  else if (found.schemaType === 'PROTOBUF') io.stdout.write(found.schema)
+  else printJson(io.stdout, JSON.parse(found.schema))
+  return ExitCode.ok
+}
+
+const TYPES: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const STDIN = '-'
+
+interface RegisterOptions extends AdminOption {
+  readonly dryRun?: boolean
+  readonly type?: string
+  readonly reference?: readonly string[]
+}
+
+export async function schemaRegister(call: Call<RegisterOptions>): Promise<number> {
+  const { io, args, options } = call
+  const [subject = '', source = ''] = args
+  const file = source === STDIN ? 'standard input' : source
+  const schemaType = options.type?.toUpperCase() ?? TYPES[path.extname(source).toLowerCase()]
+  if (schemaType === undefined) {
+    throw new UsageError(`${file} must have one of the extensions ${Object.keys(TYPES).join(', ')}, or pass --type`)
+  }
+  const schema = await readText(io, source)
+  if (schema.trim() === '') throw new Error(`${file} is empty`)
+  const registry = await SchemaRegistry.of(call)
+  const references = await Promise.all((options.reference ?? []).map(text => referenceOf(text, registry)))
+  const body = { schemaType, schema, references }
+  const name = encodeURIComponent(subject)
+  if (options.dryRun) {
+    const checked = `/compatibility/subjects/${name}/versions?verbose=true`
+    const response = await registry.request<{ is_compatible: boolean; messages?: readonly string[] }>(checked, body)
+    const { is_compatible: isCompatible, messages = [] } = response
+    if (options.json) printJson(io.stdout, { subject, isCompatible, messages })
+    else {
+      io.stdout.line(`${file} ${isCompatible ? 'can' : 'cannot'} become the next version of ${subject}`)
+      for (const message of messages) printIndented(io.stdout, message)
+    }
+    return isCompatible ? ExitCode.ok : ExitCode.failure
+  }
+  const { id, version } = await registry.request<{ id: number; version: number }>(`/subjects/${name}/versions`, body)
+  return printResult(call, { subject, version, id }, `${file} is version ${version} of ${subject}, with id ${id}`)
+}
+
+async function readText({ stdin }: Io, file: string): Promise<string> {
+  try {
+    return decodeText(file === STDIN ? await buffer(stdin) : fs.readFileSync(file)).replace(/\r\n?/g, '\n')
+  } catch (error) {
+    throw new UsageError(`${file} cannot be read: ${(error as Error).message}`)
+  }
+}
+
+/**
+ * Parses --reference, such as `common.proto=common:2`. The default version is the latest. A subject may have colons.
+ */
+async function referenceOf(text: string, registry: SchemaRegistry): Promise<SchemaReference> {
+  const [, name, subject, version] = /^(.+)=(.+?)(?::(\d+))?$/.exec(text) ?? []
+  if (name === undefined || subject === undefined) {
+    throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
+  }
+  // Pin the version, so that later registrations do not change this schema.
+  const found = await registry.version(subject, version === undefined ? 'latest' : Number(version))
+  return { name, subject, version: found.version }
+}
+
+interface CompatibilityOptions extends AdminOption {
+  readonly set?: string
+  readonly reset?: boolean
+}
+
+/** Prints the level that is in effect afterwards. */
+export async function schemaCompatibility(call: Call<CompatibilityOptions>): Promise<number> {
+  const { args, options } = call
+  const [subject = null] = args
+  // An unset shell variable must not change the default of all subjects.
+  if (subject === '') throw new UsageError("the subject is empty; leave it out for the registry's default")
+  const registry = await SchemaRegistry.of(call)
+  const path = registryPath('config', subject ?? '')
+  if (options.set !== undefined) await registry.request(path, { compatibility: options.set.toUpperCase() }, 'PUT')
+  if (options.reset) await registry.request(path, undefined, 'DELETE')
+  const { compatibilityLevel: level } = await registry.request<{ compatibilityLevel: string }>(
+    `${path}?defaultToGlobal=true`
+  )
+  return printResult(call, { subject, level }, level)
+}
+
+/** Soft-deletes a subject, or one of its versions. */
+export async function schemaDelete(call: Call<AdminOption & { readonly number?: number }>): Promise<number> {
+  const { args, options } = call
+  const [subject = ''] = args
+  if (subject === '') throw new UsageError('the subject is empty')
+  const registry = await SchemaRegistry.of(call)
+  const version = options.number === undefined ? '' : `/versions/${options.number}`
+  const path = `/subjects/${encodeURIComponent(subject)}${version}`
+  const versions = [await registry.request<number | number[]>(path, undefined, 'DELETE')].flat()
+  const text = `deleted ${versions.length === 1 ? 'version' : 'versions'} ${versions.join(', ')} of ${subject}`
+  return printResult(call, { subject, versions }, text)
+}

@@ -1,0 +1,173 @@
+// `streambus topic`: lists, creates, alters and deletes topics. `topic describe` is in topic-describe.ts.
+
+import {
+  alterConfigs,
+  type ConfigChange,
+  ConfigResourceType,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  viaController
+} from '@streambus/admin'
+import { check } from '@streambus/client'
+import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
+import { withCluster, withController } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call, InternalOption } from '../io.ts'
+import { parseSettings, settingText } from '../options/settings.ts'
+import { type EffectiveRetention, readEffectiveRetention } from '../output/effective-retention.ts'
+import { printIndented, printJson, printList } from '../output/table.ts'
+import { UsageError } from '../usage-error.ts'
+
+export async function topicList(call: Call<InternalOption>): Promise<number> {
+  const { options } = call
+  const { topics } = await withCluster(call, cluster => cluster.retry(() => cluster.metadata(null)))
+  const rows = topics
+    .filter(topic => options.internal || !topic.isInternal)
+    .map(topic => ({
+      name: topic.name ?? '',
+      id: topic.topicId,
+      partitions: topic.partitions.length,
+      replicationFactor: topic.partitions[0]?.replicaNodes.length ?? 0,
+      isInternal: topic.isInternal
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+  return printList(call, rows, 'no topics; create one with `streambus topic create NAME`', [
+    { title: 'TOPIC', value: row => row.name, canTruncate: true },
+    { title: 'PARTITIONS', value: row => row.partitions, align: 'right' },
+    { title: 'REPLICAS', value: row => row.replicationFactor, align: 'right' },
+    { title: 'ID', value: row => row.id, canOmit: true }
+  ])
+}
+
+interface TopicCreateOptions {
+  readonly partitions?: number
+  readonly replicationFactor?: number
+  readonly config?: readonly string[]
+  readonly ifNotExists?: boolean
+  readonly dryRun?: boolean
+}
+
+/** Creates the named topics, prints the results, then throws the first error. */
+export async function topicCreate(call: Call<TopicCreateOptions>): Promise<number> {
+  const { args, options } = call
+  const configs = parseSettings(options.config ?? [], '--config')
+  const { partitions, replicationFactor, timeout: timeoutMs, dryRun: validateOnly = false } = options
+  const newTopics = args.map(name => ({ name, partitions, replicationFactor, configs }))
+  const isTolerated = (code: number): boolean =>
+    options.ifNotExists === true && code === Errors.TOPIC_ALREADY_EXISTS.code
+  const { topics, kept } = await withController(call, async cluster => {
+    const results = await createTopics(viaController(cluster), newTopics, validateOnly, timeoutMs)
+    const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
+    const found = new Map<string, EffectiveRetention>()
+    for (const { name } of created) {
+      // The topic exists even if its retention cannot be read.
+      const each = await readEffectiveRetention(cluster, name).catch(() => null)
+      if (each !== null) found.set(name, each)
+    }
+    // Without DESCRIBE_CONFIGS the response has −1 for both counts.
+    const outcomes = results.map(topic =>
+      topic.errorCode !== 0 || topic.numPartitions >= 0
+        ? topic
+        : { ...topic, numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
+    )
+    return { topics: outcomes, kept: found }
+  })
+  const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
+  printCreated(call, done, { kept, settings: configs.map(settingText) })
+  for (const topic of topics) if (!isTolerated(topic.errorCode)) check(`topic ${topic.name}`, topic)
+  return ExitCode.ok
+}
+
+function printCreated(
+  { io, options }: Call<TopicCreateOptions>,
+  done: CreateTopicsResponse['topics'],
+  { kept, settings }: { readonly kept: ReadonlyMap<string, EffectiveRetention>; readonly settings: readonly string[] }
+): void {
+  if (options.json) {
+    printJson(
+      io.stdout,
+      done.map(topic => ({
+        name: topic.name,
+        id: topic.topicId,
+        partitions: topic.numPartitions,
+        replicationFactor: topic.replicationFactor,
+        created: topic.errorCode === 0 && !options.dryRun,
+        keptAtMost: kept.get(topic.name)?.kept ?? null
+      }))
+    )
+  } else {
+    for (const { name, errorCode, numPartitions } of done) {
+      const verb = options.dryRun ? 'can be created' : 'created'
+      const count = numPartitions < 0 ? '' : `, ${numPartitions} partition(s)`
+      io.stdout.line(`topic ${name} ${errorCode === 0 ? verb + count : 'already exists'}`)
+      if (errorCode === 0 && settings.length > 0) printIndented(io.stdout, settings.join(', '))
+      const text = kept.get(name)?.text
+      if (text) printIndented(io.stdout, `keeps ${text}`)
+    }
+  }
+}
+
+interface TopicAlterOptions {
+  readonly partitions?: number
+  readonly config?: readonly string[]
+  readonly deleteConfig?: readonly string[]
+  readonly dryRun?: boolean
+}
+
+/** Changes the settings first, and then adds the partitions. */
+export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number> {
+  const { io, args, options } = call
+  const name = args[0] as string
+  const settings = parseSettings(options.config ?? [], '--config')
+  const changes: ConfigChange[] = [
+    ...settings,
+    ...(options.deleteConfig ?? []).map(setting => ({ name: setting, value: null }))
+  ]
+  const { partitions, dryRun: validateOnly = false } = options
+  if (changes.length === 0 && partitions === undefined) {
+    throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
+  }
+  const done: string[] = []
+  const keeps = await withController(call, async cluster => {
+    if (changes.length > 0) {
+      await alterConfigs(cluster, { type: ConfigResourceType.topic, name, changes }, validateOnly)
+      done.push(`${changes.length} setting(s)`)
+    }
+    if (partitions !== undefined) {
+      const expansion = { name, count: partitions }
+      const results = await createPartitions(viaController(cluster), [expansion], validateOnly, options.timeout)
+      for (const result of results) check(`topic ${name}`, result)
+      done.push(`${partitions} partitions`)
+    }
+    return validateOnly ? null : readEffectiveRetention(cluster, name).catch(() => null)
+  })
+  if (options.json) {
+    printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.kept ?? null })
+    return ExitCode.ok
+  }
+  const deleted = (options.deleteConfig ?? []).map(setting => `${setting} reset to default`)
+  const what = [
+    ...settings.map(settingText),
+    ...deleted,
+    ...(partitions === undefined ? [] : [`${partitions} partitions`])
+  ]
+  io.stdout.line(`topic ${name}: ${validateOnly ? 'valid (dry run)' : 'changed'}: ${what.join(', ')}`)
+  if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
+  return ExitCode.ok
+}
+
+/** Deletes the named topics, prints the results, then throws the first error. */
+export async function topicDelete(call: Call<{ readonly ifExists?: boolean }>): Promise<number> {
+  const { io, args, options } = call
+  const responses = await withController(call, cluster => deleteTopics(viaController(cluster), args, options.timeout))
+  const isTolerated = (code: number): boolean =>
+    options.ifExists === true && code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code
+  const done = responses.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
+  const results = done.map(({ name, errorCode }) => ({ name, deleted: errorCode === 0 }))
+  if (options.json) printJson(io.stdout, results)
+  else
+    for (const { name, deleted } of results) io.stdout.line(`topic ${name} ${deleted ? 'deleted' : 'does not exist'}`)
+  for (const topic of responses) if (!isTolerated(topic.errorCode)) check(`topic ${topic.name}`, topic)
+  return ExitCode.ok
+}
