@@ -1,4 +1,4 @@
-// What the console reads of the broker that serves it. The broker's own views have these fields and more.
+// What the console reads of the broker that serves it. The broker's own views extend these types.
 import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 
 export interface CheckFacts {
@@ -9,6 +9,7 @@ export interface CheckFacts {
 
 export interface DirectoryFacts {
   readonly path: string
+  /** The size of the segments, plus that of the index files when they were last measured. */
   readonly usedBytes: number
   readonly space: { readonly availableBytes: number; readonly totalBytes: number } | null
   /** `error`: why the directory is offline. `refusal`: why it rejects writes. `warning`: any other problem. */
@@ -27,7 +28,7 @@ export interface ListenerFacts {
   readonly connectionsMax: number
 }
 
-export interface ClusterFacts {
+export interface ClusterSummary {
   readonly clusterId: string
   /** The active controller's id; −1 if unknown. */
   readonly controllerId: number
@@ -49,15 +50,16 @@ export interface QuorumFacts {
   readonly voters: number
   /** Voters with recent contact, this broker included. */
   readonly votersReachable: number
-  /** The index of the last metadata log entry; −1 if the log is empty. */
+  /** The indexes of the last log entry and of the last applied entry; −1 if there is none. */
   readonly lastIndex: number
   readonly appliedIndex: number
   readonly entries: number
   readonly sizeBytes: number
+  /** How long the oldest committed entry has been waiting to be applied; 0 if none is waiting. */
   readonly lagMs: number
 }
 
-/** Partitions that have a leader, and how many of them lack in-sync replicas. */
+/** The partitions that a broker leads, and how many of them lack in-sync replicas. */
 export interface ReplicaFacts {
   readonly led: number
   readonly underReplicated: number
@@ -89,6 +91,17 @@ export interface HangingFacts {
   readonly lastTimestampMs: number
 }
 
+export interface LogFacts {
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+  readonly sizeBytes: number
+  /** The last append in epoch milliseconds; 0 if there was none since the broker started. */
+  readonly lastAppendMs: number
+  /** Present only if the partition uses tiered storage. */
+  readonly remote?: RemoteLogFacts
+}
+
 export interface PartitionFacts {
   readonly index: number
   /** The leader's broker id; −1 if there is no leader. */
@@ -96,16 +109,7 @@ export interface PartitionFacts {
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
   /** This broker's replica; null if it has no usable log of the partition. */
-  readonly local: {
-    readonly logStartOffset: number
-    readonly highWatermark: number
-    readonly lastStableOffset: number
-    readonly sizeBytes: number
-    /** The last append in epoch milliseconds; 0 if there was none since the broker started. */
-    readonly lastAppendMs: number
-    /** Present only if the partition uses tiered storage. */
-    readonly remote?: RemoteLogFacts
-  } | null
+  readonly local: LogFacts | null
 }
 
 export interface TopicFacts {
@@ -138,7 +142,7 @@ export interface BrokerFacts {
   counts(): { readonly topics: number; readonly partitions: number }
   /** Counts of the whole cluster. Default: no partition is offline. */
   partitionHealth?(): { readonly offline: number }
-  cluster(): ClusterFacts
+  cluster(): ClusterSummary
   quorum(): QuorumFacts
   replicas(): ReplicaFacts
   listeners(): readonly ListenerFacts[]
@@ -162,7 +166,8 @@ export interface Totals {
   readonly connections: number
 }
 
-export interface UploadLagFacts {
+/** The data that is due for upload and not committed, and how long the oldest of it has been due. */
+export interface UploadLag {
   readonly bytes: number
   readonly ms: number
 }
@@ -171,7 +176,7 @@ export interface RemoteLogFacts {
   readonly sizeBytes: number
   readonly localStartOffset: number
   /** A null value means unknown. */
-  readonly uploadLag: UploadLagFacts | null
+  readonly uploadLag: UploadLag | null
 }
 
 export interface RemoteBrokerFacts {
@@ -179,7 +184,7 @@ export interface RemoteBrokerFacts {
   /** `usable`, `checking`, `unconfigured`, or the kind of the store's error. */
   readonly state: string
   readonly problem: string | null
-  readonly uploadLag: UploadLagFacts | null
+  readonly uploadLag: UploadLag | null
   readonly cacheBytes: number
   /** The object store requests since the broker started. */
   readonly requests: readonly { readonly operation: string; readonly count: number; readonly failed: number }[]
@@ -192,7 +197,7 @@ export interface RemoteFacts {
   readonly segments: number
   /** Segments that a restored cluster has yet to copy to its own prefix. */
   readonly originSegments: number
-  readonly uploadLag: UploadLagFacts | null
+  readonly uploadLag: UploadLag | null
   readonly backup: {
     /** 0: the continuous backup is off. Null: unknown. */
     readonly intervalMs: number | null

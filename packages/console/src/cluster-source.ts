@@ -1,11 +1,14 @@
 // The console's interface to cluster-wide data, and its default implementation for a single broker.
+
 import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 import type {
   BrokerFacts,
   CheckFacts,
   HangingFacts,
+  LogFacts,
   PartitionFacts,
   RemoteFacts,
+  ReplicaFacts,
   TopicFacts,
   Totals,
   TransactionFacts
@@ -23,25 +26,22 @@ export interface ClusterResult<T> extends Completeness {
 
 export interface ClusterPartitionFacts extends PartitionFacts {
   /** The leader's log. Null: the partition is offline, or its leader is missing. */
-  readonly log: PartitionFacts['local']
+  readonly log: LogFacts | null
 }
 
 export interface ClusterTopicFacts extends TopicFacts {
   readonly partitions: readonly ClusterPartitionFacts[]
 }
 
-export interface BrokerReportFacts {
+export interface BrokerReportFacts extends ReplicaFacts {
   readonly id: number
   readonly version: string
   readonly startedWallMs: number
   readonly connections: number
   /** Null: metrics are disabled. */
   readonly traffic: Omit<Totals, 'connections'> | null
+  /** The health check results; empty unless they were requested. */
   readonly checks: readonly CheckFacts[]
-  /** Partitions that it leads, and how many of those lack in-sync replicas. */
-  readonly led: number
-  readonly underReplicated: number
-  readonly underMinIsr: number
   readonly directories: readonly {
     readonly path: string
     readonly usedBytes: number

@@ -1,7 +1,7 @@
 // The cluster page's data: every broker with its disks, the metadata quorum, and this broker's listeners.
 import type {
   BrokerFacts,
-  ClusterFacts,
+  ClusterSummary,
   DirectoryFacts,
   QuorumFacts,
   RemoteFacts,
@@ -9,7 +9,7 @@ import type {
 } from './broker-facts.ts'
 import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
 
-export interface ClusterPage extends ClusterFacts, Completeness {
+export interface ClusterPage extends ClusterSummary, Completeness {
   /** One for each broker that responded. */
   readonly reports: readonly BrokerReportFacts[]
   readonly brokerId: number
@@ -90,7 +90,7 @@ export function bootstrapOf(facts: BrokerFacts): string {
 }
 
 /** A broker on an ephemeral port has port 0 in the metadata, so the bound port is used instead. */
-function brokersOf(facts: BrokerFacts): ClusterFacts['brokers'] {
+function brokersOf(facts: BrokerFacts): ClusterSummary['brokers'] {
   const port = facts.listeners()[0]?.port ?? 0
   return facts.cluster().brokers.map(each => ({ ...each, port: each.port || port }))
 }

@@ -1,6 +1,6 @@
 // Derives the cluster's current problems, each with a next step.
 import { durationText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
-import type { ClusterFacts, HangingFacts } from './broker-facts.ts'
+import type { ClusterSummary, HangingFacts } from './broker-facts.ts'
 import { replicasOf } from './cluster.ts'
 import { type BrokerReportFacts, brokersText, type Completeness } from './cluster-source.ts'
 import type { Points } from './ring.ts'
@@ -24,7 +24,7 @@ export interface ExplainedGroup {
 
 export interface ClusterSnapshot extends Completeness {
   readonly reports: readonly Pick<BrokerReportFacts, 'id' | 'checks' | 'led' | 'underReplicated' | 'underMinIsr'>[]
-  readonly brokers: ClusterFacts['brokers']
+  readonly brokers: ClusterSummary['brokers']
   /** Partitions without a leader. */
   readonly offline: number
   /** Free bytes of the fullest disk during the last hour. */
@@ -34,7 +34,7 @@ export interface ClusterSnapshot extends Completeness {
   readonly unknownGroups: readonly string[]
   readonly hanging: readonly HangingFacts[]
   /** The problems of job queues. */
-  readonly ofQueues?: readonly Finding[]
+  readonly queueFindings?: readonly Finding[]
 }
 
 /** A group that is merely slow becomes a finding at this lag. */
@@ -77,7 +77,7 @@ export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
     ...hangingFindings(hanging),
     ...unknownLagFindings(unknownGroups),
     ...stalledFirst.flatMap(groupFindings),
-    ...(snapshot.ofQueues ?? [])
+    ...(snapshot.queueFindings ?? [])
   ]
   return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }

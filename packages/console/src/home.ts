@@ -117,7 +117,7 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
       groups: explained,
       unknownGroups: all.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
       hanging: transactions.value.hanging,
-      ofQueues: queueFindings(queues.value)
+      queueFindings: queueFindings(queues.value)
     }),
     groups: explained.map(({ facts: group, reason }) => groupRowOf(group, reason, history, nowMs))
   }

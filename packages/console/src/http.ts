@@ -14,11 +14,11 @@ export interface ConsoleRequest {
   /** Empty if the request has no body. */
   readonly body: string
   readonly trust: Trust
-  /** The client's IP address. */
+  /** The client's IP address; empty if it has disconnected. */
   readonly client: string
   /** The log fields that identify the caller. */
   readonly caller: Caller
-  /** Aborted when the client no longer waits for the response. */
+  /** Aborted when the response is complete or the client disconnects. */
   readonly signal: AbortSignal
 }
 
@@ -26,7 +26,7 @@ export interface ConsoleResponse {
   readonly status: number
   readonly contentType: string
   readonly text: string
-  /** Sent instead of `text`. */
+  /** A body that is sent instead of `text`, one piece per event loop turn. */
   readonly pieces?: readonly (string | Uint8Array)[]
   /** A body that is streamed with backpressure, instead of `text`. */
   readonly stream?: AsyncIterable<Uint8Array | string>

@@ -9,8 +9,20 @@ export {
   type ReassignmentList
 } from '@streambus/admin/changes'
 export type { AccessFacts } from './access.ts'
-export type { CheckFacts, Totals } from './broker-facts.ts'
+export type {
+  BrokerFacts,
+  CheckFacts,
+  ClusterSummary,
+  DirectoryFacts,
+  ListenerFacts,
+  LogFacts,
+  PartitionFacts,
+  QuorumFacts,
+  TopicFacts,
+  Totals
+} from './broker-facts.ts'
 export { handleAdminRequest } from './changes/preview-api.ts'
+export type { BrokerReportFacts } from './cluster-source.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'
 export type { ConsoleAnswer } from './deprecated.ts'
 export type { ConsoleRequest, ConsoleResponse, Trust } from './http.ts'

@@ -1,7 +1,7 @@
 // Searches the names of topics, groups, queues, transactions and subjects, for the command palette.
-import type { BrokerFacts } from './broker-facts.ts'
-import { type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
-import type { QueueSource } from './queues.ts'
+
+import { type Completeness, missingIn } from './cluster-source.ts'
+import type { HomeSources } from './home.ts'
 import type { SchemaFacts } from './schemas.ts'
 
 const NAMES_MAX = 12
@@ -17,11 +17,7 @@ export interface Names extends Completeness {
 
 /** The best matches of each resource type: names that begin with `find`, then names that contain it. */
 export async function namesOf(
-  {
-    facts,
-    cluster,
-    queues
-  }: { readonly facts: BrokerFacts; readonly cluster: ClusterSource; readonly queues: QueueSource },
+  { facts, cluster, queues }: Required<Pick<HomeSources, 'facts' | 'cluster' | 'queues'>>,
   schemas: SchemaFacts | null,
   find: string
 ): Promise<Names> {

@@ -92,24 +92,24 @@ const NO_RATES: Rates = { rate: null, growth: null }
 
 /** Each topic's growth between two requests. Costs nothing while no browser is open. */
 class TopicRates {
-  #extents: ReadonlyMap<string, TopicTotals> = new Map()
+  #totals: ReadonlyMap<string, TopicTotals> = new Map()
   #atMs = Number.NEGATIVE_INFINITY
   #rates: ReadonlyMap<string, Rates> = new Map()
 
-  update(nowMs: number, extents: ReadonlyMap<string, TopicTotals>): ReadonlyMap<string, Rates> {
+  update(nowMs: number, totals: ReadonlyMap<string, TopicTotals>): ReadonlyMap<string, Rates> {
     const spanMs = nowMs - this.#atMs
     if (spanMs < RATE_SPAN_MS_MIN) return this.#rates
-    const before = this.#extents
+    const before = this.#totals
     const perSecond = (now: number, then: number): number => (Math.max(0, now - then) / spanMs) * 1000
     this.#rates = new Map(
-      [...extents].flatMap(([name, { end, size }]) => {
+      [...totals].flatMap(([name, { end, size }]) => {
         const last = before.get(name)
         return last === undefined
           ? []
           : [[name, { rate: perSecond(end, last.end), growth: perSecond(size, last.size) }] as const]
       })
     )
-    this.#extents = extents
+    this.#totals = totals
     this.#atMs = nowMs
     return this.#rates
   }
@@ -123,26 +123,21 @@ export interface TopicSources extends TimeSliceHost {
 }
 
 export class Topics {
-  readonly #facts: BrokerFacts
-  readonly #cluster: ClusterSource
-  readonly #host: TimeSliceHost
-  readonly #settings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
+  readonly #sources: TopicSources
   readonly #rates = new TopicRates()
 
   constructor(sources: TopicSources) {
-    this.#facts = sources.facts
-    this.#cluster = sources.cluster
-    this.#host = sources
-    this.#settings = sources.topicSettings
+    this.#sources = sources
   }
 
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
-    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics(this.#facts.topicNames())])
+    const { cluster, facts } = this.#sources
+    const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics(facts.topicNames())])
     const [readers, all] = [readersOf(groups.value), topics.value]
-    const yieldIfDue = timeSlicer(this.#host)
+    const yieldIfDue = timeSlicer(this.#sources)
     const online = all.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
     const rates = this.#rates.update(
-      this.#host.monotonicMs(),
+      this.#sources.monotonicMs(),
       new Map(online.map(topic => [topic.name, totalsOf(topic)]))
     )
     const wanted = find.toLowerCase()
@@ -165,11 +160,13 @@ export class Topics {
   }
 
   async page(name: string): Promise<TopicPage | null> {
-    const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics([name])])
+    const { cluster, facts } = this.#sources
+    const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics([name])])
     const [topic] = topics.value
     if (topic === undefined) return null
     const readers = readersOf(groups.value).get(name) ?? []
-    const settings = this.#settings(topic.configs, name).map(({ name: setting, value, documentation, synonyms }) => {
+    const configs = this.#sources.topicSettings(topic.configs, name)
+    const settings = configs.map(({ name: setting, value, documentation, synonyms }) => {
       const isOwn = topic.configs.has(setting)
       return {
         name: setting,
@@ -179,8 +176,8 @@ export class Topics {
         text: documentation ?? ''
       }
     })
-    const bootstrap = bootstrapOf(this.#facts)
-    const logs = topic.partitions.map(partition => logOf(partition, this.#facts.brokerId))
+    const bootstrap = bootstrapOf(facts)
+    const logs = topic.partitions.map(partition => logOf(partition, facts.brokerId))
     return { ...rowOf(topic, NO_RATES, readers), bootstrap, logs, settings, missingBrokers: missingIn(groups, topics) }
   }
 }
@@ -218,12 +215,12 @@ function logOf(
 }
 
 function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
-  const extent = { end: 0, size: 0 }
+  const total = { end: 0, size: 0 }
   for (const { log } of partitions) {
-    extent.end += log?.highWatermark ?? 0
-    extent.size += log?.sizeBytes ?? 0
+    total.end += log?.highWatermark ?? 0
+    total.size += log?.sizeBytes ?? 0
   }
-  return extent
+  return total
 }
 
 /** The groups with committed offsets in each topic, by descending lag. */

@@ -1,19 +1,23 @@
 // The lag, members and events of a consumer group, as its coordinator reports them.
+/** A null value means that the partition's leader did not respond. */
 export interface PartitionLagFacts {
   readonly topic: string
   readonly partition: number
   readonly committedOffset: number
   /** Wall time of the last commit. */
   readonly commitMs: number
+  /** Also null for a deleted partition. */
   readonly logStartOffset: number | null
   readonly endOffset: number | null
-  /** Null, like the fields below: the partition's leader did not respond. */
+  /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */
   readonly lag: number | null
+  /** Records that were deleted before they were read; until the next commit. */
   readonly lostRecords: number | null
+  /** The age of the oldest unread record. */
   readonly lagSeconds: number | null
   /** The group has consumed up to the last stable offset, and waits for an open transaction to end. */
   readonly isHeldBack: boolean
-  /** Seconds until retention may delete the next unread record; Infinity if it currently never will. */
+  /** Time until retention may delete that record. Infinity: never, or the group has ignored a loss for a day. */
   readonly headroomSeconds: number | null
   readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
 }

@@ -1,5 +1,16 @@
 // Read-only access to one broker's own state, for its metrics and health checks. ClusterView covers all brokers.
+
 import type { DiskSpace } from '@streambus/base'
+import type {
+  BrokerFacts,
+  ClusterSummary,
+  DirectoryFacts,
+  ListenerFacts,
+  LogFacts,
+  PartitionFacts,
+  QuorumFacts,
+  TopicFacts
+} from '@streambus/console'
 import type { GroupDescription } from '../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
@@ -11,16 +22,9 @@ import type { RemoteLogView, RemoteView } from './remote-view.ts'
 
 export type BrokerStatus = 'stopped' | 'starting' | 'running' | 'stopping'
 
-export interface ListenerView {
-  readonly name: string
-  /** The bound address. */
-  readonly host: string
-  readonly port: number
-  readonly isListening: boolean
+export interface ListenerView extends ListenerFacts {
   /** The listener serves followers, not clients. Default: false. */
   readonly isInterBroker?: boolean
-  readonly connections: number
-  readonly connectionsMax: number
 }
 
 /** A listening socket of the broker. */
@@ -34,52 +38,29 @@ export interface OpenPort {
   readonly authentication: string
 }
 
-export interface LogView {
-  readonly logStartOffset: number
-  readonly highWatermark: number
-  readonly lastStableOffset: number
+export interface LogView extends LogFacts {
   readonly endOffset: number
-  /** Wall time of the last produced batch since the broker started; 0: there was none. */
-  readonly lastAppendMs: number
-  readonly sizeBytes: number
   readonly segments: number
   /** Only if the partition is tiered. `sizeBytes` and `segments` cover the local log. */
   readonly remote?: RemoteLogView
 }
 
-export interface PartitionView {
-  readonly index: number
-  /** −1 if the partition has no leader. */
-  readonly leader: number
+export interface PartitionView extends PartitionFacts {
   readonly leaderEpoch: number
-  readonly replicas: readonly number[]
-  readonly isr: readonly number[]
   /** The replica on this broker; null when there is none or its log is offline. */
   readonly local: LogView | null
 }
 
-export interface TopicView {
-  readonly name: string
+export interface TopicView extends TopicFacts {
   readonly id: string
-  readonly isInternal: boolean
-  /** The topic's own settings, without the broker's defaults. */
-  readonly configs: ReadonlyMap<string, string>
   readonly partitions: readonly PartitionView[]
 }
 
-export interface LogDirectoryView {
-  readonly path: string
+export interface LogDirectoryView extends DirectoryFacts {
   /** The directory was empty before this start. Default: false. */
   readonly isNew?: boolean
-  /** The size of the segments, plus that of the index files as of the last `measureFiles`. */
-  readonly usedBytes: number
   /** Null if the file system's free space cannot be read. */
   readonly space: DiskSpace | null
-  /** Why the directory cannot be used; null when it can. */
-  readonly error: string | null
-  /** Why writes to this directory are rejected or failing; null if they succeed. */
-  readonly refusal: string | null
-  readonly warning: string | null
   /** An fsync is overdue, so another write to this directory may block. */
   readonly isStalled: boolean
 }
@@ -99,37 +80,13 @@ export interface OfflinePartition {
   readonly index: number
 }
 
-export interface ClusterSummary {
-  readonly clusterId: string
-  /** The active controller; −1 if none is known. */
-  readonly controllerId: number
-  readonly brokers: readonly {
-    readonly id: number
-    readonly host: string
-    readonly port: number
-    readonly rack: string | null
-    readonly isFenced: boolean
-  }[]
-  /** Term and committed index of the metadata quorum. */
-  readonly term: number
-  readonly commitIndex: number
-}
+export type { ClusterSummary }
 
 /** This broker's state in the metadata quorum. */
-export interface QuorumView {
+export interface QuorumView extends QuorumFacts {
   readonly state: 'leader' | 'follower' | 'candidate' | 'observer' | 'unattached'
-  readonly voters: number
-  /** The number of voters with recent contact, including this broker. */
-  readonly votersReachable: number
-  /** The indexes of the last log entry and of the last applied entry; −1 if there is none. */
-  readonly lastIndex: number
-  readonly appliedIndex: number
-  readonly entries: number
-  readonly sizeBytes: number
   /** The number of proposals that are not committed yet. */
   readonly pending: number
-  /** How long the oldest committed entry has been waiting to be applied; 0 if none is waiting. */
-  readonly lagMs: number
 }
 
 /** This broker's partition counts, according to the metadata. */
@@ -204,13 +161,8 @@ export interface BrokerCounts {
  * The read-only state of a broker, for metrics, health checks and the admin API. Methods return current values, work
  * during startup and never throw. Expensive methods are asynchronous and time-sliced.
  */
-export interface BrokerView {
-  readonly brokerId: number
+export interface BrokerView extends BrokerFacts {
   readonly rack: string | null
-  readonly version: string
-  /** The Git commit of the running code; '' if unknown. */
-  readonly revision: string
-  readonly environment: string
   /** Comma separated: `broker`, `controller`. */
   readonly roles: string
   /** Wall clock and monotonic time at which the broker began to start. */
@@ -225,14 +177,11 @@ export interface BrokerView {
   /** Updates the sizes of the index files that were written since the last call. Time-sliced. */
   measureFiles(): Promise<void>
   offlinePartitions(): readonly OfflinePartition[]
-  cluster(): ClusterSummary
   quorum(): QuorumView
   replicas(): ReplicaCounts
   partitionHealth(): PartitionHealth
   /** Null if neither this broker nor the cluster has an object store. */
   remote(): RemoteView | null
-  /** Sorted by name. */
-  topicNames(): readonly string[]
   topic(name: string): TopicView | null
   /** Null unless this broker leads the partition. */
   leaderLog(id: PartitionId): LogView | null

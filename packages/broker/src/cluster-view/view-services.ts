@@ -1,4 +1,5 @@
 // What each broker reports about its own groups, partitions, transactions and health to any broker's ClusterView.
+import type { BrokerReportFacts, CheckFacts, Totals } from '@streambus/console'
 import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
@@ -24,43 +25,16 @@ export interface CoordinatorPage<Item> {
   readonly nextAfter: string | null
 }
 
-export interface CheckResult {
-  readonly name: string
-  readonly state: 'ok' | 'warning' | 'degraded' | 'error'
-  readonly message: string
-}
-
 /** Counters since the broker started. */
-export interface Traffic {
-  readonly recordsIn: number
-  readonly recordsOut: number
-  readonly bytesIn: number
-  readonly bytesOut: number
+export interface Traffic extends Omit<Totals, 'connections'> {
   /** Counts by bucket of the latency histograms. */
   readonly produceBuckets: readonly number[]
   readonly fetchBuckets: readonly number[]
 }
 
-export interface BrokerReport {
-  readonly id: number
-  readonly version: string
-  readonly startedWallMs: number
-  readonly connections: number
+export interface BrokerReport extends BrokerReportFacts {
   /** Null: metrics are disabled. */
   readonly traffic: Traffic | null
-  /** The health check results; empty unless they were requested. */
-  readonly checks: readonly CheckResult[]
-  /** The partitions that the broker leads, and how many of those lack in-sync replicas. */
-  readonly led: number
-  readonly underReplicated: number
-  readonly underMinIsr: number
-  readonly directories: readonly {
-    readonly path: string
-    readonly usedBytes: number
-    readonly availableBytes: number | null
-    readonly totalBytes: number | null
-    readonly problem: string | null
-  }[]
   /** Only if the broker or the cluster has an object store. */
   readonly remote?: RemoteReport
 }
@@ -88,7 +62,7 @@ export interface ViewServices {
 
 export interface ViewServicesOptions {
   readonly view: BrokerView
-  readonly checks: () => Promise<readonly CheckResult[]>
+  readonly checks: () => Promise<readonly CheckFacts[]>
   readonly traffic: () => Traffic | null
 }
 

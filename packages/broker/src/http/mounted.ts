@@ -1,23 +1,15 @@
 // Mounts an API with its own paths, methods and errors on the admin port: the schema registry or the console.
+
 import type { IncomingMessage } from 'node:http'
+import type { ConsoleRequest } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
-import { type TokenCheck, type Trust, trustOf } from './access.ts'
+import { type TokenCheck, trustOf } from './access.ts'
 import { readLimited } from './body.ts'
 import type { AdminResponse } from './route.ts'
 
-export interface MountedRequest {
-  readonly method: string
-  /** The path, still percent-encoded and without the query. */
-  readonly path: string
-  readonly query: URLSearchParams
+export interface MountedRequest extends ConsoleRequest {
   readonly accept: string | undefined
-  readonly acceptEncoding: string | undefined
-  /** Empty if the request has no body. */
-  readonly body: string
-  readonly trust: Trust
-  /** The client's IP address; empty if it has disconnected. */
-  readonly client: string
   readonly caller: Caller
   /** The user, else the token, else the client certificate, else `User:ANONYMOUS`. */
   readonly principal: string
@@ -25,8 +17,6 @@ export interface MountedRequest {
   readonly isAdmin: boolean
   /** The caller's ACLs. Missing: there is no authorizer. */
   readonly access?: HttpAccess | undefined
-  /** Aborted when the response is complete or the client disconnects. */
-  readonly signal: AbortSignal
 }
 
 export interface MountedApi {

@@ -2,6 +2,7 @@
 
 import type { Operation } from '@streambus/admin/acl'
 import { assert, type Prng } from '@streambus/base'
+import type { ConsoleResponse } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 
@@ -22,15 +23,7 @@ export interface AdminRequest {
   readonly signal: AbortSignal
 }
 
-export interface AdminResponse {
-  readonly status: number
-  readonly contentType: string
-  readonly text: string
-  /** A body that is sent instead of `text`, one piece per event loop turn. */
-  readonly pieces?: readonly (string | Uint8Array)[]
-  /** A body that is streamed instead of `text`, with backpressure. */
-  readonly stream?: AsyncIterable<Uint8Array | string>
-  readonly headers?: Readonly<Record<string, string>>
+export interface AdminResponse extends Omit<ConsoleResponse, 'route'> {
   /** The matched path pattern, for metric labels. Set by mounted APIs, which do their own routing. */
   readonly route?: string
   /** What the request has changed, for the audit log: no secrets. */

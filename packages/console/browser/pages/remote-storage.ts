@@ -1,6 +1,6 @@
 // The Cluster page's section on the object store: the last backup, the upload lag and each broker's requests.
 import type { VNode } from 'preact'
-import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/broker-facts.ts'
+import type { RemoteBrokerFacts, RemoteFacts, UploadLag } from '../../src/broker-facts.ts'
 import { Fact } from '../components.ts'
 import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
@@ -45,7 +45,7 @@ export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
   `
 }
 
-export function lagText(lag: UploadLagFacts | null): string {
+export function lagText(lag: UploadLag | null): string {
   if (lag === null) return 'unknown'
   return lag.bytes === 0 ? 'none' : `${bytes(lag.bytes)}, ${duration(lag.ms)}`
 }

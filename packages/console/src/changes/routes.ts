@@ -71,11 +71,8 @@ async function abort(
   const problem = await abortTransaction(target)
   if (problem !== null) return errorResponse(route, 409, problem)
   const { producerId: producer_id } = target
-  const place = target.kind === 'known' ? { transactional_id: target.id } : partitionOf(target)
+  const place =
+    target.kind === 'known' ? { transactional_id: target.id } : { topic: target.topic, partition: target.partition }
   changed('transaction aborted', caller, { ...place, producer_id })
   return json(route, {})
-}
-
-function partitionOf({ topic, partition }: { readonly topic: string; readonly partition: number }) {
-  return { topic, partition }
 }

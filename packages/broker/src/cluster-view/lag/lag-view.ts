@@ -1,4 +1,5 @@
 // The lag of a group and of its partitions, as metrics and the admin API show it. Null always means unknown.
+import type { PartitionLagFacts } from '@streambus/admin/lag'
 import type { Group } from '../../coordinator/group/group.ts'
 import type { GroupPartition } from '../../coordinator/group/offsets/offset-store.ts'
 import { type Backlog, lagOf, RECENT_MS } from '../../partition-access/backlog/backlog.ts'
@@ -7,29 +8,12 @@ import { type CommitWindow, WINDOW_WIDTH_MS } from './commit-window.ts'
 import type { Trend } from './trend.ts'
 
 /** Everything but the commit is null while the partition has no leader, or its leader does not respond. */
-export interface PartitionLagView extends GroupPartition {
-  readonly committedOffset: number
-  readonly metadata: string
-  readonly commitMs: number
-  /** Also null for a deleted partition. */
-  readonly logStartOffset: number | null
-  readonly endOffset: number | null
-  /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */
-  readonly lag: number | null
+export interface PartitionLagView extends GroupOffset, PartitionLagFacts {
   /** Markers, aborted records and compaction gaps, which Kafka's tools count as lag. */
   readonly hiddenOffsets: number | null
-  /** Records that were deleted before they were read; until the next commit. */
-  readonly lostRecords: number | null
   /** `lostRecords` during the first day, plus the records that the group skipped in the last hour. */
   readonly newlyLostRecords: number | null
   readonly isAboveEnd: boolean
-  /** Everything is read up to an open transaction, which `read_committed` consumers wait for. */
-  readonly isHeldBack: boolean
-  /** Age of the oldest unread record. */
-  readonly lagSeconds: number | null
-  /** Time until retention may delete that record. Infinity: never, or the group has ignored a loss for a day. */
-  readonly headroomSeconds: number | null
-  readonly status: LagStatus | null
 }
 
 /** The totals of several partitions. A total is unknown if it is unknown for any partition. */

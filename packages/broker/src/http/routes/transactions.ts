@@ -1,10 +1,11 @@
 // GET /api/v1/transactions: the cluster's transactional ids, page by page, and its hanging transactions.
+
 import type { Clock } from '@streambus/base'
 import type { TransactionView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { HangingTransaction } from '../../coordinator/transaction/hanging.ts'
 import { isEnding, isTransactionState } from '../../coordinator/transaction/transaction.ts'
-import { failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
+import { failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
 
 /** Hanging transactions are repeated on every page, so their number is limited. */
 const HANGING_MAX = 100
@@ -27,16 +28,13 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
           'state must be a Kafka transaction state, such as Ongoing or CompleteCommit'
         )
       }
-      const after = query.get('after') ?? ''
       const { value, missingBrokers } = await cluster.transactions()
       const all = value.all.filter(each => state === null || each.state === state)
-      const left = all.filter(({ transactionalId }) => transactionalId > after)
-      const page = left.slice(0, limit)
+      const { page, paging } = pageAfter(all, query, limit, ({ transactionalId }) => transactionalId)
       const { hanging } = value
       return json(200, {
         transactions: page.map(each => summarise(each, clock.wallMs())),
-        total: all.length,
-        next_after: left.length > limit ? (page.at(-1)?.transactionalId ?? null) : null,
+        ...paging,
         hanging: hanging.slice(0, HANGING_MAX).map(summariseHanging),
         hanging_total: hanging.length,
         missing_brokers: missingBrokers
