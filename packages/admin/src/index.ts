@@ -35,11 +35,11 @@ export { deleteGroups, deleteShareGroups, type FailedDeletion } from './groups/d
 export {
   CONSUMER_OFFSETS,
   type OffsetStore,
+  partitionsByTopic,
   rejectShareGroup,
   requireNoMembers,
   SHARE_GROUPS_HINT,
-  SHARE_OFFSETS,
-  type TopicPartition
+  SHARE_OFFSETS
 } from './groups/offset-stores.ts'
 export { type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
 export { planReset, type ResetPlan, type ResetRow, type ResetTarget } from './groups/reset-plan.ts'

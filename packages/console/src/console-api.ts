@@ -59,14 +59,12 @@ export interface ConsoleSources
 export class ConsoleApi {
   readonly #assets = new Assets()
   readonly #handlers: ReadonlyMap<string, Handler>
-  readonly #status: () => string
-  readonly #clusterRefusal: () => string | null
+  readonly #sources: ConsoleSources
 
   constructor(given: ConsoleSources) {
     const sources = { ...given, cluster: given.cluster ?? singleBrokerSource(given), queues: given.queues ?? NO_QUEUES }
     const { facts, cluster, history, wallMs } = sources
-    this.#status = () => facts.status()
-    this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
+    this.#sources = sources
     const topics = new Topics(sources)
     const records = new RecordsApi(sources)
     const deadLetters = new DeadLettersApi(sources)
@@ -124,9 +122,9 @@ export class ConsoleApi {
       return { ...errorResponse(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
     if (!path.startsWith(DATA)) return this.#file(path.slice(FILES.length), acceptEncoding)
     // A broker that is starting or stopping would appear to have lost its topics.
-    const status = this.#status()
+    const status = this.#sources.facts.status()
     if (status !== 'running') return errorResponse(DATA, 503, `The broker is ${status}.`)
-    const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
+    const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? (this.#sources.clusterRefusal?.() ?? null) : null
     if (forbidden !== null) return errorResponse(DATA, 403, forbidden)
     const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
     if (handler === undefined) return errorResponse(DATA, 404, 'The console has no such route.')

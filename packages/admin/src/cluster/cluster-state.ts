@@ -14,9 +14,12 @@ export interface BrokerState {
   readonly isThere: boolean
 }
 
-export interface PartitionState {
+export interface PartitionRef {
   readonly topic: string
   readonly index: number
+}
+
+export interface PartitionState extends PartitionRef {
   readonly isInternal: boolean
   /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
@@ -24,17 +27,13 @@ export interface PartitionState {
   readonly inSync: readonly number[]
 }
 
-export interface OngoingReassignment {
-  readonly topic: string
-  readonly index: number
+export interface OngoingReassignment extends PartitionRef {
   readonly adding: readonly number[]
   readonly removing: readonly number[]
 }
 
 /** A replica that its broker reports as offline. */
-export interface OfflineReplica {
-  readonly topic: string
-  readonly index: number
+export interface OfflineReplica extends PartitionRef {
   readonly broker: number
 }
 
@@ -54,7 +53,7 @@ export interface ClusterState {
 
 const DESCRIBE_ALL_BROKERS = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true }
 
-export function partitionName({ topic, index }: { readonly topic: string; readonly index: number }): string {
+export function partitionName({ topic, index }: PartitionRef): string {
   return `${topic}-${index}`
 }
 
@@ -129,11 +128,7 @@ async function readOfflineReplicas(
 }
 
 /** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
-export type ReplicaSizes = (
-  partition: { readonly topic: string; readonly index: number },
-  broker: number,
-  ifUnknown?: number
-) => number
+export type ReplicaSizes = (partition: PartitionRef, broker: number, ifUnknown?: number) => number
 
 /** Unresponsive brokers are skipped. */
 export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {

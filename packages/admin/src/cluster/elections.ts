@@ -1,9 +1,11 @@
 // Plans and runs preferred and unclean leader elections.
+
 import { check } from '@streambus/client'
 import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import {
   type BrokerState,
+  type PartitionRef,
   type PartitionState,
   partitionName,
   type ReplicaSizes,
@@ -52,7 +54,7 @@ export async function planElection(
 
 export async function electLeaders(
   cluster: ClusterClient,
-  electable: readonly { readonly topic: string; readonly index: number }[],
+  electable: readonly PartitionRef[],
   { isUnclean }: { readonly isUnclean: boolean }
 ): Promise<readonly ElectionResult[]> {
   const topics = Map.groupBy(electable, ({ topic }) => topic)

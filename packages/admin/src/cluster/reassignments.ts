@@ -1,4 +1,5 @@
 // Plans, starts and monitors partition reassignments.
+
 import { check } from '@streambus/client'
 import { alterPartitionReassignmentsApi } from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
@@ -10,6 +11,7 @@ import {
   type BrokerState,
   type ClusterState,
   type OngoingReassignment,
+  type PartitionRef,
   partitionName,
   type ReplicaSizes,
   readReassignments,
@@ -92,9 +94,7 @@ export function finalAssignment({ partitions, moves }: Omit<Assignment, 'brokers
   })
 }
 
-export interface ReassignmentTarget {
-  readonly topic: string
-  readonly index: number
+export interface ReassignmentTarget extends PartitionRef {
   /** The new replicas. Null cancels the reassignment in progress. */
   readonly target: readonly number[] | null
 }
@@ -138,7 +138,7 @@ export function throttleUpdate(bytesPerSecond: number | null): ConfigUpdate {
 /** Resolves when the given reassignments are complete. */
 export async function awaitReassignments(
   cluster: ClusterClient,
-  partitions: readonly { readonly topic: string; readonly index: number }[],
+  partitions: readonly PartitionRef[],
   onProgress: (message: string) => void
 ): Promise<void> {
   const names = new Set(partitions.map(partitionName))
@@ -164,10 +164,6 @@ export function fractionCopied({ partitions }: ClusterState, sizes: ReplicaSizes
   return copied / (fullSize * move.adding.length)
 }
 
-function largestReplicaSize(
-  sizes: ReplicaSizes,
-  partition: { topic: string; index: number },
-  brokers: readonly number[]
-): number {
+function largestReplicaSize(sizes: ReplicaSizes, partition: PartitionRef, brokers: readonly number[]): number {
   return brokers.reduce((most, id) => Math.max(most, sizes(partition, id)), 0)
 }

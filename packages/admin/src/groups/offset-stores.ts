@@ -33,6 +33,11 @@ export interface OffsetStore {
 }
 
 export type TopicPartition = Pick<PartitionOffset, 'topic' | 'partition'>
+export function partitionsByTopic(partitions: readonly TopicPartition[]): Map<string, number[]> {
+  const topics = Map.groupBy(partitions, ({ topic }) => topic)
+  return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
+}
+
 const NAMES_MAX = 3
 
 export const CONSUMER_OFFSETS: OffsetStore = {

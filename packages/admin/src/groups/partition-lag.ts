@@ -1,4 +1,5 @@
 // Computes the lag of groups through the Kafka protocol: in offsets, and in seconds from record timestamps.
+
 import {
   EARLIEST,
   fetchCommitted,
@@ -14,11 +15,10 @@ import {
 } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { UNKNOWN } from '../format.ts'
+import type { TopicPartition } from './offset-stores.ts'
 
 /** One partition of one group. */
-export interface PartitionLag {
-  readonly topic: string
-  readonly partition: number
+export interface PartitionLag extends TopicPartition {
   /** The committed offset; null if the group has none. */
   readonly committed: number | null
   /** Null if the partition is deleted or unavailable. */
@@ -58,9 +58,7 @@ export async function lagOfGroups(
   return groups.map((group, index) => groupLag(group, wanted[index] ?? [], { starts, ends }))
 }
 
-interface GroupPartition {
-  readonly topic: string
-  readonly partition: number
+interface GroupPartition extends TopicPartition {
   committed: number | null
   owner: MemberDescription | null
 }
@@ -83,10 +81,7 @@ function groupPartitionsOf({ members }: GroupDescription, committed: readonly Pa
   return [...found.values()].sort(byTopicAndPartition)
 }
 
-export function byTopicAndPartition(
-  a: { readonly topic: string; readonly partition: number },
-  b: { readonly topic: string; readonly partition: number }
-): number {
+export function byTopicAndPartition(a: TopicPartition, b: TopicPartition): number {
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }
 

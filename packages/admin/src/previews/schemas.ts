@@ -1,7 +1,8 @@
 // Plans changes in the schema registry, through its REST API.
+
 import { CLUSTER_NAME, type Operation } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
-import { type Registry, registryPath } from '../requests/schemas.ts'
+import { type Registry, registryPath, type StoredVersion } from '../requests/schemas.ts'
 import { denied, type TaskContext } from './context.ts'
 
 const NOT_FOUND = 404
@@ -18,11 +19,6 @@ const LEVELS: ReadonlyMap<string, readonly string[]> = new Map([
 
 type RegistryResult = Awaited<ReturnType<Registry>>
 
-interface Version {
-  readonly version: number
-  readonly id: number
-}
-
 export async function planRegisterSchema(context: TaskContext, change: ChangeOf<'register-schema'>): Promise<Plan> {
   const { subject, schemaType, schema, references } = change
   await requireWritable(context, 'WRITE', subject)
@@ -32,9 +28,9 @@ export async function planRegisterSchema(context: TaskContext, change: ChangeOf<
     await context.registry('POST', `/compatibility${path}/versions?verbose=true`, body)
   )
   if (!check.is_compatible) throw new ChangeRejected(`The schema is rejected: ${check.messages?.join('; ')}`)
-  const same = found<Version>(await context.registry('POST', path, body))
+  const same = bodyIfFound<StoredVersion>(await context.registry('POST', path, body))
   if (same !== null) throw new ChangeRejected(`Nothing would change: this schema is already version ${same.version}.`)
-  const versions = found<number[]>(await context.registry('GET', `${path}/versions`)) ?? []
+  const versions = bodyIfFound<number[]>(await context.registry('GET', `${path}/versions`)) ?? []
   const latest = versions.at(-1)
   const isUnchecked = latest !== undefined && (await visibleLevel(context, subject)) === 'NONE'
   return {
@@ -47,7 +43,7 @@ export async function planRegisterSchema(context: TaskContext, change: ChangeOf<
       : [],
     basis: versions,
     async apply() {
-      const { version, id } = bodyOf<Version>(await context.registry('POST', `${path}/versions`, body))
+      const { version, id } = bodyOf<StoredVersion>(await context.registry('POST', `${path}/versions`, body))
       return `Registered version ${version} of ${subject} with id ${id}.`
     }
   }
@@ -60,7 +56,7 @@ export async function planCompatibility(context: TaskContext, change: ChangeOf<'
     throw new ChangeRejected(`The compatibility level must be one of ${[...LEVELS.keys()].join(', ')}.`)
   }
   const path = registryPath('config', subject ?? '')
-  const own = found<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
+  const own = bodyIfFound<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
   if (own === level) throw new ChangeRejected('Nothing would change: this level is already set.')
   const before = own ?? (await visibleLevel(context, subject))
   const after = level ?? (await visibleLevel(context, null))
@@ -123,7 +119,7 @@ async function requireUnreferenced(
   const referrers = new Set<number>()
   for (const each of versions) for (const id of await get<number[]>(each, '/referencedby')) referrers.add(id)
   if (version === null && referrers.size > 0)
-    for (const each of versions) referrers.delete((await get<Version>(each)).id)
+    for (const each of versions) referrers.delete((await get<StoredVersion>(each)).id)
   if (referrers.size > 0) {
     throw new ChangeRejected(`Other schemas reference ${subject}. Delete them first: id ${[...referrers].join(', ')}.`)
   }
@@ -149,7 +145,7 @@ async function visibleLevel({ registry }: TaskContext, subject: string | null): 
   return result.status === 403 ? null : (bodyOf<Config>(result).compatibilityLevel ?? null)
 }
 
-function found<T>(result: RegistryResult): T | null {
+function bodyIfFound<T>(result: RegistryResult): T | null {
   return result.status === NOT_FOUND ? null : bodyOf<T>(result)
 }
 

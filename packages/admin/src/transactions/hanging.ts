@@ -1,4 +1,5 @@
 // Finds and aborts hanging transactions: open in a partition, but unknown to every coordinator (KIP-664).
+
 import { check } from '@streambus/client'
 import {
   describeProducersApi,
@@ -8,6 +9,7 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
+import { partitionsByTopic, type TopicPartition } from '../groups/offset-stores.ts'
 import { byTopicAndPartition } from '../groups/partition-lag.ts'
 import {
   describeTransactions,
@@ -22,9 +24,7 @@ import {
 const PARTITIONS_PER_REQUEST = 500
 
 /** A transaction as one partition sees it. */
-export interface OpenTransaction {
-  readonly topic: string
-  readonly partition: number
+export interface OpenTransaction extends TopicPartition {
   readonly producerId: number
   readonly producerEpoch: number
   /** −1: this producer has never ended a transaction here. */
@@ -58,9 +58,7 @@ export async function findHanging(cluster: ClusterClient, searched: PartitionsBy
   const suspects = open.length === 0 ? [] : await withoutCoordinator(cluster, open)
   if (suspects.length === 0) return { hanging: [], offline }
   // A transaction that completed between the two requests has its marker by now.
-  const again = new Map<string, number[]>()
-  for (const { topic, partition } of suspects) again.set(topic, [...(again.get(topic) ?? []), partition])
-  const second = await openTransactions(cluster, again)
+  const second = await openTransactions(cluster, partitionsByTopic(suspects))
   const stillOpen = new Set(second.open.map(each => `${producerPartitionKey(each)} ${each.startOffset}`))
   const hanging = suspects.filter(each => stillOpen.has(`${producerPartitionKey(each)} ${each.startOffset}`))
   return { hanging, offline: [...offline, ...second.offline] }
@@ -113,7 +111,7 @@ function openTransactions(
     const { topics } = await cluster.metadata([...searched.keys()])
     const offline = offlineIn(topics).filter(({ topic, partition }) => searched.get(topic)?.includes(partition))
     const found: OpenTransaction[] = []
-    for (const { nodeId, targets } of byLeader(topics, searched)) {
+    for (const [nodeId, targets] of byLeader(topics, searched)) {
       const connection = await cluster.node(nodeId)
       for (let at = 0; at < targets.length; at += PARTITIONS_PER_REQUEST)
         found.push(...(await describeOpenTransactions(connection, targets.slice(at, at + PARTITIONS_PER_REQUEST))))
@@ -122,8 +120,6 @@ function openTransactions(
     return { open: found, offline }
   })
 }
-
-type TopicPartition = readonly [topic: string, partition: number]
 
 /** Offline partitions are skipped. */
 function byLeader(topics: MetadataResponse['topics'], searched: PartitionsByTopic) {
@@ -134,18 +130,17 @@ function byLeader(topics: MetadataResponse['topics'], searched: PartitionsByTopi
       if (leaderId < 0 || !wanted.has(partitionIndex)) continue
       const targets = byNode.get(leaderId) ?? []
       byNode.set(leaderId, targets)
-      targets.push([name ?? '', partitionIndex])
+      targets.push({ topic: name ?? '', partition: partitionIndex })
     }
   }
-  return Array.from(byNode, ([nodeId, targets]) => ({ nodeId, targets }))
+  return byNode
 }
 
 async function describeOpenTransactions(
   connection: Connection,
   targets: readonly TopicPartition[]
 ): Promise<OpenTransaction[]> {
-  const byTopic = new Map<string, number[]>()
-  for (const [topic, partition] of targets) byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition])
+  const byTopic = partitionsByTopic(targets)
   const request = { topics: Array.from(byTopic, ([name, partitionIndexes]) => ({ name, partitionIndexes })) }
   const { topics } = await connection.send(describeProducersApi, request)
   return topics.flatMap(({ name: topic, partitions }) =>
@@ -163,10 +158,6 @@ async function describeOpenTransactions(
   )
 }
 
-function producerPartitionKey({
-  topic,
-  partition,
-  producerId
-}: Pick<OpenTransaction, 'topic' | 'partition' | 'producerId'>) {
+function producerPartitionKey({ topic, partition, producerId }: TopicPartition & { readonly producerId: number }) {
   return `${topic} ${partition} ${producerId}`
 }

@@ -1,5 +1,7 @@
 // Decides whether a request to the admin port needs a bearer token and has a valid one.
+
 import type { IncomingMessage } from 'node:http'
+import type { Trust } from '@streambus/console'
 import { type AdminResponse, failure, type Route } from './route.ts'
 
 export interface TokenCheck {
@@ -25,9 +27,6 @@ export function tokenError(route: Route, tokens: TokenCheck, authorization: stri
   const message = 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file'
   return { ...failure(401, 'unauthorized', message), headers: BEARER_CHALLENGE }
 }
-
-/** Whether a caller may read records and make changes and, if not, why. */
-export type Trust = 'trusted' | 'token-needed' | 'only-local'
 
 const LOCAL_ADDRESS = /^(::ffff:)?127\.|^::1$/
 /** The Host of a local browser. A DNS rebinding attack sends another one. */

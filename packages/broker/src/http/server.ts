@@ -1,8 +1,7 @@
 // The HTTP server of the admin port, with its limits, metrics and error handling.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import type { RequestOrigin } from '@streambus/admin/acl'
-import { CLUSTER_NAME } from '@streambus/admin/acl'
+import { CLUSTER_NAME, type RequestOrigin } from '@streambus/admin/acl'
 import { AssertionError, type Prng } from '@streambus/base'
 import type { Counter } from '@streambus/metrics'
 import type { AuditEvents, AuditedRequest, Caller } from '../observability/audit/audit-events.ts'
@@ -90,6 +89,8 @@ interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly id: string
+  readonly path: string
+  readonly query: URLSearchParams
   readonly startedMs: number
   isBeingHandled: boolean
   /** Null unless the request has gone through password authentication. */
@@ -220,18 +221,12 @@ export class AdminServer {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { clock, prng } = this.#options
     const id = correlationId(request.headers['x-correlation-id'], prng)
-    const exchange: Exchange = {
-      request,
-      response,
-      id,
-      startedMs: clock.monotonicMs(),
-      isBeingHandled: false,
-      login: null
-    }
+    const startedMs = clock.monotonicMs()
     const { path, query } = parseTarget(request.url ?? '/')
+    const exchange: Exchange = { request, response, id, path, query, startedMs, isBeingHandled: false, login: null }
     const found = this.#find(request.method ?? '', path)
     this.#count(1)
-    const result = await this.#respondOrFail(found, query, exchange)
+    const result = await this.#respondOrFail(found, exchange)
     // Audit before sending, while the client's address is still available.
     this.#audit(exchange, found, result)
     const isLast = !this.#server.listening
@@ -253,13 +248,13 @@ export class AdminServer {
     return api === undefined ? this.#router.find(method, path) : { kind: 'mounted', api }
   }
 
-  async #respondOrFail(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
+  async #respondOrFail(found: Target, exchange: Exchange): Promise<AdminResponse> {
     const { request, id } = exchange
     try {
-      return await this.#respond(found, query, exchange)
+      return await this.#respond(found, exchange)
     } catch (error) {
       if (error instanceof AssertionError) throw error
-      const path = clientText(parseTarget(request.url ?? '/').path)
+      const path = clientText(exchange.path)
       // A client that disconnects while it sends its body is not a server error.
       const isAborted = request.errored !== null
       if (!isAborted) {
@@ -273,9 +268,8 @@ export class AdminServer {
     }
   }
 
-  async #respond(found: Target, query: URLSearchParams, exchange: Exchange): Promise<AdminResponse> {
-    const { request, response, id } = exchange
-    const { path } = parseTarget(request.url ?? '/')
+  async #respond(found: Target, exchange: Exchange): Promise<AdminResponse> {
+    const { request, response, id, path, query } = exchange
     const { tls = null } = this.#options
     if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return toHttps(request)
     if (tls?.isOutdated?.(request.socket)) return reconnect()
@@ -333,9 +327,8 @@ export class AdminServer {
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */
   async #authenticate(exchange: Exchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
-    const { request } = exchange
+    const { request, path } = exchange
     const { users = null, tokens } = this.#options
-    const { path } = parseTarget(request.url ?? '/')
     if (users === null || (route !== null && users.isOpen(path)) || tokens.accepts(request.headers.authorization))
       return tokens
     exchange.login = await users.authenticate(request)
@@ -378,7 +371,7 @@ export class AdminServer {
       caller: this.#callerOf(exchange),
       method: clientText(request.method ?? ''),
       // An unknown path is not recorded, because it may contain a misplaced secret.
-      path: found.kind === 'unknown' ? 'unmatched' : clientText(parseTarget(request.url ?? '/').path),
+      path: found.kind === 'unknown' ? 'unmatched' : clientText(exchange.path),
       status,
       correlationId: id
     }
@@ -396,7 +389,7 @@ export class AdminServer {
   }
 
   #report(
-    { request, id, startedMs }: Exchange,
+    { request, id, path, query, startedMs }: Exchange,
     found: Target,
     { status, bodyBytes, route: pattern }: Pick<AdminResponse, 'status' | 'route'> & { readonly bodyBytes: number }
   ): void {
@@ -410,7 +403,6 @@ export class AdminServer {
     metrics.cells.httpRequestSize.observe(Number(request.headers['content-length'] ?? 0))
     metrics.cells.httpResponseSize.observe(bodyBytes)
     if (!log.isEnabled('debug')) return
-    const { path, query } = parseTarget(request.url ?? '')
     // Unknown paths and query values are not logged, because they may contain secrets.
     const names = [...new Set(query.keys())].join(',')
     log.debug('admin request', {

@@ -1,5 +1,4 @@
 // `streambus cluster reassign`: changes the replication factor or replica placement, after showing the plan.
-
 import {
   alterConfigs,
   awaitReassignments,
@@ -47,12 +46,11 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   }
   if (throttle !== undefined) parseRate(throttle)
   return withCluster(call, async cluster => {
+    const state = await readStateForChange(cluster, options.dryRun)
     if (isOnlyThrottle) {
-      await readStateForChange(cluster, options.dryRun)
       await applyThrottle(call, cluster)
       return ExitCode.ok
     }
-    const state = await readStateForChange(cluster, options.dryRun)
     for (const topic of args) if (!state.partitions.some(each => each.topic === topic)) await cluster.topic(topic)
     return cancel ? cancelReassignments(call, cluster, state) : reassign(call, cluster, state)
   })

@@ -1,4 +1,5 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
+
 import { type GroupLag, lagOfGroups, lagText, rejectShareGroup } from '@streambus/admin'
 import { partialNotice, UNKNOWN } from '@streambus/admin/format'
 import {
@@ -13,7 +14,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { bold, printFacts, printJson, printTable } from '../output/table.ts'
+import { bold, type Column, printFacts, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
@@ -117,18 +118,9 @@ function printPartitions(sink: Sink, { partitions }: GroupLag): void {
 
 function printMembers(sink: Sink, { members, type }: GroupDescription): void {
   if (members.length === 0) return
-  const epochs = [
-    {
-      title: 'EPOCH',
-      value: (row: MemberDescription) => row.epoch ?? '-',
-      align: 'right' as const,
-      canOmit: true as const
-    },
-    {
-      title: 'TARGET',
-      value: (row: MemberDescription) => assignmentText(row.target ?? []) || '-',
-      canOmit: true as const
-    }
+  const epochs: Column<MemberDescription>[] = [
+    { title: 'EPOCH', value: row => row.epoch ?? '-', align: 'right', canOmit: true },
+    { title: 'TARGET', value: row => assignmentText(row.target ?? []) || '-', canOmit: true }
   ]
   printTable(sink, members, [
     { title: 'MEMBER', value: row => row.memberId, canTruncate: true },

@@ -2,12 +2,12 @@
 import {
   CONSUMER_OFFSETS,
   type OffsetStore,
+  partitionsByTopic,
   planReset,
   type ResetPlan,
   type ResetRow,
   type ResetTarget,
-  requireNoMembers,
-  type TopicPartition
+  requireNoMembers
 } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -96,7 +96,7 @@ async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, t
   const committed = stored.flatMap(({ offset, ...partition }) => (offset === null ? [] : [{ ...partition, offset }]))
   const isFile = target.kind === 'file'
   const partitions =
-    topics === null ? partitionsOf(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
+    topics === null ? partitionsByTopic(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
   if (partitions.size === 0) throw nothingToDo(groupId, isFile, file)
   const skipsMissing = topics === null && !isFile
   const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
@@ -111,11 +111,6 @@ function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFi
   }
   const others = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
   return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
-}
-
-function partitionsOf(offsets: readonly TopicPartition[]): Map<string, number[]> {
-  const topics = Map.groupBy(offsets, ({ topic }) => topic)
-  return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
 }
 
 function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): void {
