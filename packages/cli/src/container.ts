@@ -40,8 +40,8 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
   })
   const { 'admin-listener': adminListener, 'log-dirs': logDirs, ...others } = values
   const plain = givenSettings({ ...others, adminListener, logDirs } as StartOptions)
-  const given = others.secure === true ? beforeSecure(plain) : plain
-  return startConfig({ ...given, environment, readFile: file => fs.readFileSync(file) })
+  const runOptions = others.secure === true ? beforeSecure(plain) : plain
+  return startConfig({ ...runOptions, environment, readFile: file => fs.readFileSync(file) })
 }
 
 /** Without an admin port, a broker counts as healthy while it accepts connections. */

@@ -155,11 +155,11 @@ export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
 
 function requestsText({ brokers, missingBrokers }: KnownStatus): string {
   const all = brokers.flatMap(({ requests }) => Object.entries(requests))
-  const sum = (name: 'count' | 'failed', of = all): string =>
-    formatCount(of.reduce((total, [, counts]) => total + counts[name], 0))
+  const sum = (name: 'count' | 'failed', entries = all): string =>
+    formatCount(entries.reduce((total, [, counts]) => total + counts[name], 0))
   const counts = Array.from(
     Map.groupBy(all, ([operation]) => operation),
-    ([name, of]) => `${sum('count', of)} ${name.toUpperCase()}`
+    ([name, entries]) => `${sum('count', entries)} ${name.toUpperCase()}`
   )
   const missing = missingBrokers.length === 0 ? '' : ` (missing brokers: ${missingBrokers.join(', ')})`
   return `${[...counts, `${sum('failed')} failed`].join(', ')}${missing}`

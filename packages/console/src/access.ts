@@ -129,18 +129,18 @@ async function searchRows<Row>(
   textsOf: (row: Row) => readonly string[]
 ): Promise<SearchResult<Row>> {
   const yieldIfDue = timeSlicer(host)
-  const wanted = find.toLowerCase()
-  let kept: { readonly row: Row; readonly order: string }[] = []
-  const first = (): typeof kept => kept.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
+  const searchText = find.toLowerCase()
+  let matches: { readonly row: Row; readonly order: string }[] = []
+  const first = (): typeof matches => matches.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
   let [found, total] = [0, 0]
   for (const row of all) {
     await yieldIfDue()
     total++
     const texts = textsOf(row)
-    if (!texts.some(text => text.toLowerCase().includes(wanted))) continue
+    if (!texts.some(text => text.toLowerCase().includes(searchText))) continue
     found++
-    kept.push({ row, order: texts.join('\0') })
-    if (kept.length >= 2 * ROWS_MAX) kept = first()
+    matches.push({ row, order: texts.join('\0') })
+    if (matches.length >= 2 * ROWS_MAX) matches = first()
   }
   return { rows: first().map(({ row }) => row), found, total }
 }

@@ -1,5 +1,4 @@
 // The console's interface to cluster-wide data, and its default implementation for a single broker.
-
 import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 import type {
   BrokerFacts,

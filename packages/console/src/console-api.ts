@@ -61,8 +61,12 @@ export class ConsoleApi {
   readonly #handlers: ReadonlyMap<string, Handler>
   readonly #sources: ConsoleSources
 
-  constructor(given: ConsoleSources) {
-    const sources = { ...given, cluster: given.cluster ?? singleBrokerSource(given), queues: given.queues ?? NO_QUEUES }
+  constructor(options: ConsoleSources) {
+    const sources = {
+      ...options,
+      cluster: options.cluster ?? singleBrokerSource(options),
+      queues: options.queues ?? NO_QUEUES
+    }
     const { facts, cluster, history, wallMs } = sources
     this.#sources = sources
     const topics = new Topics(sources)

@@ -58,8 +58,8 @@ export interface GroupPage extends GroupRow, Completeness {
 export async function groupList({ cluster, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
   const nowMs = wallMs()
   const { value: all, missingBrokers } = await cluster.groups()
-  const wanted = find.toLowerCase()
-  const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(wanted))
+  const searchText = find.toLowerCase()
+  const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(searchText))
   const shown = mostLagging(found, ROWS_MAX)
   const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs)))
   const groups = shown.map((group, index) => groupRowOf(group, explained[index]?.reason ?? null, history, nowMs))
@@ -94,19 +94,19 @@ export async function groupPage({ cluster, history, wallMs }: GroupSources, id: 
 function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['offsets'] {
   return lag.partitions
     .toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
-    .map(of => {
-      const reader = members.find(({ owned }) => owned?.get(of.topic)?.includes(of.partition) === true)
+    .map(each => {
+      const reader = members.find(({ owned }) => owned?.get(each.topic)?.includes(each.partition) === true)
       return {
-        topic: of.topic,
-        partition: of.partition,
-        committed: of.committedOffset,
-        committedMs: of.commitMs,
-        end: of.endOffset,
-        lag: of.lag,
-        lagSeconds: of.lagSeconds,
-        headroomSeconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
-        lost: of.lostRecords,
-        status: of.status,
+        topic: each.topic,
+        partition: each.partition,
+        committed: each.committedOffset,
+        committedMs: each.commitMs,
+        end: each.endOffset,
+        lag: each.lag,
+        lagSeconds: each.lagSeconds,
+        headroomSeconds: each.headroomSeconds === Number.POSITIVE_INFINITY ? null : each.headroomSeconds,
+        lost: each.lostRecords,
+        status: each.status,
         consumer: reader?.clientId ?? null
       }
     })

@@ -1,5 +1,4 @@
 // Searches the names of topics, groups, queues, transactions and subjects, for the command palette.
-
 import { type Completeness, missingIn } from './cluster-source.ts'
 import type { HomeSources } from './home.ts'
 import type { SchemaFacts } from './schemas.ts'
@@ -43,8 +42,8 @@ export async function namesOf(
 }
 
 function best(names: readonly string[], find: string): readonly string[] {
-  const wanted = find.toLowerCase()
-  const found = names.filter(name => name.toLowerCase().includes(wanted))
-  const isFirst = (name: string): boolean => name.toLowerCase().startsWith(wanted)
+  const searchText = find.toLowerCase()
+  const found = names.filter(name => name.toLowerCase().includes(searchText))
+  const isFirst = (name: string): boolean => name.toLowerCase().startsWith(searchText)
   return [...found.filter(isFirst), ...found.filter(name => !isFirst(name))].slice(0, NAMES_MAX)
 }

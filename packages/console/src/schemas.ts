@@ -62,9 +62,9 @@ export function subjectList(
   { find, topic }: { readonly find: string; readonly topic: string | null }
 ): SubjectList {
   const all = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
-  const wanted = find.toLowerCase()
+  const searchText = find.toLowerCase()
   const isFound = (name: string): boolean =>
-    topic === null ? name.toLowerCase().includes(wanted) : topicOf(name) === topic
+    topic === null ? name.toLowerCase().includes(searchText) : topicOf(name) === topic
   const found = all.filter(isFound).toSorted()
   const subjects = found.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
   return { subjects, found: found.length, total: all.length, problem: facts?.problem }
@@ -79,17 +79,17 @@ export class RegistryUnreadable extends Error {
 export async function subjectPage(
   facts: SchemaFacts | null,
   name: string,
-  { old: oldWanted, fresh: freshWanted, hasTopic }: VersionSelection
+  { old: oldVersion, fresh: newVersion, hasTopic }: VersionSelection
 ): Promise<SubjectPage | null> {
   if (facts?.problem !== undefined)
     throw new RegistryUnreadable(`The schema registry cannot be read: ${facts.problem.replace(/\.$/, '')}.`)
   const row = facts === null ? null : rowOf(facts, name)
   if (facts === null || row === null) return null
   const versions = facts.versions(name)
-  const fresh = versions.find(({ version }) => version === freshWanted) ?? versions.at(-1)
+  const fresh = versions.find(({ version }) => version === newVersion) ?? versions.at(-1)
   if (fresh === undefined) return null
   const before = versions.findLast(({ version }) => version < fresh.version) ?? null
-  const old = versions.find(({ version }) => version === oldWanted && version !== fresh.version) ?? before
+  const old = versions.find(({ version }) => version === oldVersion && version !== fresh.version) ?? before
   const between = (reader: number, writer: number): Promise<readonly string[]> =>
     facts.compare(name, { reader, writer })
   const [backward, forward] =

@@ -140,13 +140,13 @@ export class Topics {
       this.#sources.monotonicMs(),
       new Map(online.map(topic => [topic.name, totalsOf(topic)]))
     )
-    const wanted = find.toLowerCase()
+    const searchText = find.toLowerCase()
     const rows: TopicRow[] = []
     let size = 0
     for (const topic of all) {
       const { name } = topic
       size += totalsOf(topic).size
-      if (name.toLowerCase().includes(wanted))
+      if (name.toLowerCase().includes(searchText))
         rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
       await yieldIfDue()
     }
@@ -239,6 +239,7 @@ function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
       else others.push(reader)
     }
   }
-  for (const of of readers.values()) of.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
+  for (const topicReaders of readers.values())
+    topicReaders.sort((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
   return readers
 }

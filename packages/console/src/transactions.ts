@@ -51,8 +51,8 @@ const HANGING_MAX = 100
 export async function transactionList(cluster: ClusterSource, find: string, nowMs: number): Promise<TransactionList> {
   const transactions = await cluster.transactions()
   const all = transactions.value.all.map(each => rowOf(each, nowMs))
-  const wanted = find.toLowerCase()
-  const found = all.filter(({ id }) => id.toLowerCase().includes(wanted))
+  const searchText = find.toLowerCase()
+  const found = all.filter(({ id }) => id.toLowerCase().includes(searchText))
   found.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
   const hanging = transactions.value.hanging.slice(0, HANGING_MAX)
   const places = await blockedPartitionsOf(cluster, hanging)
@@ -83,14 +83,17 @@ export async function transactionPage(
   return { ...row, producerId, producerEpoch, places: places.value, missingBrokers: places.missingBrokers }
 }
 
-function rowOf({ transactionalId, state, partitions, ...of }: TransactionFacts, nowMs: number): TransactionRow {
+function rowOf(
+  { transactionalId, state, partitions, ...transaction }: TransactionFacts,
+  nowMs: number
+): TransactionRow {
   return {
     id: transactionalId,
     state,
-    openMs: OPEN_STATES.has(state) ? Math.max(0, nowMs - of.startedMs) : null,
-    timeoutMs: of.timeoutMs,
+    openMs: OPEN_STATES.has(state) ? Math.max(0, nowMs - transaction.startedMs) : null,
+    timeoutMs: transaction.timeoutMs,
     partitions: [...partitions.values()].reduce((sum, indexes) => sum + indexes.size, 0),
-    updatedMs: of.updatedMs
+    updatedMs: transaction.updatedMs
   }
 }
 

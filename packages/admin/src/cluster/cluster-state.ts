@@ -44,7 +44,7 @@ export interface ClusterState {
   readonly partitions: readonly PartitionState[]
   readonly moves: readonly OngoingReassignment[]
   /** Replicas that are offline on a live broker, because their log is corrupt or missing. */
-  readonly damaged?: readonly OfflineReplica[]
+  readonly offlineReplicas?: readonly OfflineReplica[]
   /** Null if the cluster does not support DescribeQuorum. */
   readonly quorum: QuorumState | null
   /** Voters that cannot be reached; probed only while the quorum has no leader. */
@@ -82,7 +82,7 @@ export async function readClusterState(cluster: ClusterClient): Promise<ClusterS
     brokers: brokers.toSorted((a, b) => a.id - b.id),
     partitions: partitions.toSorted((a, b) => compare(a.topic, b.topic) || a.index - b.index),
     moves: await readReassignments(cluster),
-    damaged: await readOfflineReplicas(cluster, brokers),
+    offlineReplicas: await readOfflineReplicas(cluster, brokers),
     quorum,
     unreachable: quorum !== null && quorum.leaderId < 0 ? await unreachableVoters(cluster, quorum) : []
   }

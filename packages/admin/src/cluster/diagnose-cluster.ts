@@ -28,11 +28,13 @@ export function topicsOnOneBroker({ partitions }: Pick<ClusterState, 'partitions
 function offlinePartitionFindings(state: ClusterState): ClusterFinding[] {
   const { partitions, brokers } = state
   const last = new Set(offlineSoleIsrReplicas(state).map(partitionName))
-  const dead = partitions.filter(partition => partition.leader < 0 && !last.has(partitionName(partition)))
-  if (dead.length === 0) return []
+  const leaderless = partitions.filter(partition => partition.leader < 0 && !last.has(partitionName(partition)))
+  if (leaderless.length === 0) return []
   const up = new Set(brokers.filter(({ isThere }) => isThere).map(({ id }) => id))
-  const missing = [...new Set(dead.flatMap(({ replicas }) => replicas))].filter(id => !up.has(id)).map(id => ({ id }))
-  const problem = `${counted(dead.length, 'partition')} offline: ${abbreviatedList(dead.map(partitionName))}`
+  const missing = [...new Set(leaderless.flatMap(({ replicas }) => replicas))]
+    .filter(id => !up.has(id))
+    .map(id => ({ id }))
+  const problem = `${counted(leaderless.length, 'partition')} offline: ${abbreviatedList(leaderless.map(partitionName))}`
   const start = missing.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(missing)}`
   const otherwise =
     'if their data is permanently lost, `streambus cluster elect --unclean` elects an out-of-sync replica'
@@ -40,13 +42,10 @@ function offlinePartitionFindings(state: ClusterState): ClusterFinding[] {
 }
 
 /** Corrupt or missing replicas that are the only ISR member, so that no other replica can take over. */
-export function offlineSoleIsrReplicas({
-  damaged: replicas = [],
-  partitions
-}: ClusterState): readonly OfflineReplica[] {
-  const alone = partitions.filter(({ inSync, replicas: all }) => inSync.length === 1 && all.length > 1)
-  const brokers = new Map(alone.map(partition => [partitionName(partition), partition.inSync[0]]))
-  return replicas.filter(replica => brokers.get(partitionName(replica)) === replica.broker)
+export function offlineSoleIsrReplicas({ offlineReplicas = [], partitions }: ClusterState): readonly OfflineReplica[] {
+  const singleIsr = partitions.filter(({ inSync, replicas: all }) => inSync.length === 1 && all.length > 1)
+  const brokers = new Map(singleIsr.map(partition => [partitionName(partition), partition.inSync[0]]))
+  return offlineReplicas.filter(replica => brokers.get(partitionName(replica)) === replica.broker)
 }
 
 function unreadableFindings(state: ClusterState): ClusterFinding[] {
@@ -64,7 +63,7 @@ export function diskRecoveryRemedy(id: number): string {
 
 function corruptionFindings(state: ClusterState): ClusterFinding[] {
   const last = offlineSoleIsrReplicas(state)
-  const replicas = (state.damaged ?? []).filter(replica => !last.includes(replica))
+  const replicas = (state.offlineReplicas ?? []).filter(replica => !last.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
     const own = replicas.filter(({ broker }) => broker === id).map(partitionName)
     const problem = `broker ${id} has corrupt records in ${counted(own.length, 'partition')}: ${abbreviatedList(own)}`
@@ -132,9 +131,9 @@ function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): Cluste
     .flatMap(({ id }) => {
       const isBehind = (each: PartitionState): boolean =>
         each.leader >= 0 && each.replicas.includes(id) && !each.inSync.includes(id) && !moving.has(partitionName(each))
-      const late = partitions.filter(isBehind)
-      if (late.length === 0) return []
-      const problem = `broker ${id} is out of sync in ${counted(late.length, 'partition')}: ${abbreviatedList(late.map(partitionName))}`
+      const lagging = partitions.filter(isBehind)
+      if (lagging.length === 0) return []
+      const problem = `broker ${id} is out of sync in ${counted(lagging.length, 'partition')}: ${abbreviatedList(lagging.map(partitionName))}`
       return [
         { problem, wayOut: 'it catches up automatically; if this number does not decrease, check its log and disk' }
       ]

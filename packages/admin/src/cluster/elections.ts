@@ -1,5 +1,4 @@
 // Plans and runs preferred and unclean leader elections.
-
 import { check } from '@streambus/client'
 import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'

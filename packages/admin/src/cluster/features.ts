@@ -77,11 +77,11 @@ const SAFE_DOWNGRADE = 2
 export async function updateFeatures(
   cluster: ClusterClient,
   software: SoftwareIdentity,
-  wanted: readonly Pick<Feature, 'name' | 'level'>[],
+  updates: readonly Pick<Feature, 'name' | 'level'>[],
   validateOnly: boolean
 ): Promise<string | null> {
   const current = new Map((await describeFeatures(cluster, software)).map(({ name, level }) => [name, level]))
-  const featureUpdates = wanted.map(({ name, level }) => {
+  const featureUpdates = updates.map(({ name, level }) => {
     const upgradeType = level < (current.get(name) ?? 0) ? SAFE_DOWNGRADE : UPGRADE
     return { feature: name, maxVersionLevel: level, upgradeType }
   })

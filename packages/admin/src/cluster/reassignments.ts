@@ -1,5 +1,4 @@
 // Plans, starts and monitors partition reassignments.
-
 import { check } from '@streambus/client'
 import { alterPartitionReassignmentsApi } from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'

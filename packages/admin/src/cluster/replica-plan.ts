@@ -73,10 +73,10 @@ class Planner {
   /** Returns a replica list of the wanted size on the allowed brokers. */
   fit({ topic, replicas }: HeldPartition): number[] {
     const downCount = replicas.filter(nodeId => this.#down.has(nodeId)).length
-    const wanted = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
+    const replicaCount = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
     const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#down.has(nodeId))
     for (const nodeId of replicas) if (!target.includes(nodeId)) this.#count(topic, nodeId, -1)
-    while (target.length > wanted) {
+    while (target.length > replicaCount) {
       const rest = target
         .slice(1)
         .toSorted((a, b) => this.#placementCost(topic, target, a) - this.#placementCost(topic, target, b))
@@ -84,7 +84,7 @@ class Planner {
       target.splice(target.indexOf(dropped), 1)
       this.#count(topic, dropped, -1)
     }
-    while (target.length < wanted) {
+    while (target.length < replicaCount) {
       const [added] = this.#others(topic, target) as [number]
       target.push(added)
       this.#count(topic, added, 1)
@@ -132,10 +132,10 @@ class Planner {
   }
 
   #compareLeaderCounts(topic: string, one: number, other: number): number {
-    const [ofTopic, ofAll] = [topic, ''].map(
+    const [inTopic, inTotal] = [topic, ''].map(
       key => valueIn(this.#leaderCounts, key, one) - valueIn(this.#leaderCounts, key, other)
     ) as [number, number]
-    return ofTopic === 0 ? ofAll : ofTopic
+    return inTopic === 0 ? inTotal : inTopic
   }
 
   /** The brokers without a replica of the partition, best first. */
@@ -181,7 +181,7 @@ function valueIn(counts: Counts, topic: string, nodeId: number): number {
 
 function addTo(counts: Counts, topic: string, nodeId: number, by: number): void {
   for (const key of ['', topic]) {
-    const ofKey = counts.get(key) ?? new Map<number, number>()
-    counts.set(key, ofKey.set(nodeId, (ofKey.get(nodeId) ?? 0) + by))
+    const byBroker = counts.get(key) ?? new Map<number, number>()
+    counts.set(key, byBroker.set(nodeId, (byBroker.get(nodeId) ?? 0) + by))
   }
 }

@@ -75,9 +75,9 @@ function compare(path: string, config: Config, brokers: readonly BrokerFacts[]):
   if (!running) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
   const settings = settingsOf(config)
   const differing = [...config.sources.keys()].flatMap(name => {
-    const [wanted, effective] = [settings.get(name), running.get(name)]
-    if (wanted === undefined || effective === undefined || isSame(wanted, effective)) return []
-    const found = `${name} is ${wanted} in ${path}, but ${effective} on broker ${id}`
+    const [configured, effective] = [settings.get(name), running.get(name)]
+    if (configured === undefined || effective === undefined || isSame(configured, effective)) return []
+    const found = `${name} is ${configured} in ${path}, but ${effective} on broker ${id}`
     return [
       warning(CHECK, found, 'restart the broker with this file, or find the override with `streambus config describe`')
     ]

@@ -7,7 +7,7 @@ import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts
 const CHECK = 'disk'
 /** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
 const WARN_SHARE_MAX = 0.15
-const REFUSE_SHARE_MAX = 0.05
+const REJECT_SHARE_MAX = 0.05
 /** The threshold for brokers without those settings, such as Apache Kafka. */
 const FREE_SHARE_MIN = 0.1
 const INODES_SHARE = { warning: 0.1, failed: 0.02 } as const
@@ -61,14 +61,14 @@ function checkSpace(where: string, directory: LogDirectoryFacts, settings: Setti
     return failed(CHECK, `${where} is offline (${error})`, wayOut)
   }
   if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${where}: the broker does not report free space`)
-  const { warnBelow, refuseBelow } = limitsOf(totalBytes, settings)
+  const { warnBelow, rejectBelow } = limitsOf(totalBytes, settings)
   const share = Math.round((usableBytes / totalBytes) * 100)
   const found = `${where}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
-  if (usableBytes < refuseBelow) {
-    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(refuseBelow)}`, FREE_SPACE_REMEDY)
+  if (usableBytes < rejectBelow) {
+    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(rejectBelow)}`, FREE_SPACE_REMEDY)
   }
   if (usableBytes < warnBelow) {
-    const limit = refuseBelow > 0 ? `, and writes are rejected below ${formatBytes(refuseBelow)}` : ''
+    const limit = rejectBelow > 0 ? `, and writes are rejected below ${formatBytes(rejectBelow)}` : ''
     return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, FREE_SPACE_REMEDY)
   }
   return ok(CHECK, found)
@@ -78,10 +78,10 @@ function checkSpace(where: string, directory: LogDirectoryFacts, settings: Setti
 function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
   const refuse = settings?.get('log.dir.free.refuse.bytes')
   const warn = settings?.get('log.dir.free.warn.bytes')
-  if (refuse === undefined || warn === undefined) return { warnBelow: totalBytes * FREE_SHARE_MIN, refuseBelow: 0 }
-  const refuseBelow = Math.min(Number(refuse), totalBytes * REFUSE_SHARE_MAX)
+  if (refuse === undefined || warn === undefined) return { warnBelow: totalBytes * FREE_SHARE_MIN, rejectBelow: 0 }
+  const rejectBelow = Math.min(Number(refuse), totalBytes * REJECT_SHARE_MAX)
   // Warn near the rejection threshold even with log.dir.free.warn.bytes=0.
-  return { refuseBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), refuseBelow * 1.5) }
+  return { rejectBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), rejectBelow * 1.5) }
 }
 
 function checkMetrics(now: TimedScrape): Finding[] {
@@ -95,8 +95,8 @@ function checkMetrics(now: TimedScrape): Finding[] {
 }
 
 function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
-  const refused = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
-  return refused.map(({ labels }) =>
+  const rejecting = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
+  return rejecting.map(({ labels }) =>
     failed(
       CHECK,
       `writes to ${labels['log_dir']} are being rejected (reason ${labels['reason']})`,
@@ -149,11 +149,11 @@ function checkErrors({ scrape }: TimedScrape): Finding[] {
 }
 
 function checkCorruption(now: TimedScrape): Finding[] {
-  const damaged = gauge(now, 'streambus_log_corruptions_total') ?? 0
-  if (damaged === 0) return []
+  const corruptions = gauge(now, 'streambus_log_corruptions_total') ?? 0
+  if (corruptions === 0) return []
   const wayOut =
     'the broker log names the files; run `streambus verify-log DIRECTORY` on the stopped broker for details'
-  return [warning(CHECK, `corruption was detected ${damaged} times since startup`, wayOut)]
+  return [warning(CHECK, `corruption was detected ${corruptions} times since startup`, wayOut)]
 }
 
 /** Reports offline and under-replicated partitions. */

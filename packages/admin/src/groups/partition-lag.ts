@@ -1,5 +1,4 @@
 // Computes the lag of groups through the Kafka protocol: in offsets, and in seconds from record timestamps.
-
 import {
   EARLIEST,
   fetchCommitted,
@@ -51,11 +50,11 @@ export async function lagOfGroups(
   const ids = groups.map(({ groupId }) => groupId)
   // Read the log ends last, or a concurrent commit could appear to be beyond them.
   const committed = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
-  const wanted = groups.map(group => groupPartitionsOf(group, committed.get(group.groupId) ?? []))
-  const partitions = union(wanted)
+  const consumed = groups.map(group => groupPartitionsOf(group, committed.get(group.groupId) ?? []))
+  const partitions = union(consumed)
   const starts = await logOffsets(cluster, partitions, EARLIEST, missing)
   const ends = await logOffsets(cluster, partitions, LATEST, missing)
-  return groups.map((group, index) => groupLag(group, wanted[index] ?? [], { starts, ends }))
+  return groups.map((group, index) => groupLag(group, consumed[index] ?? [], { starts, ends }))
 }
 
 interface GroupPartition extends TopicPartition {
@@ -85,9 +84,9 @@ export function byTopicAndPartition(a: TopicPartition, b: TopicPartition): numbe
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }
 
-function union(wanted: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
+function union(consumed: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
   const topics = new Map<string, Set<number>>()
-  for (const { topic, partition } of wanted.flat()) {
+  for (const { topic, partition } of consumed.flat()) {
     const partitions = topics.get(topic)
     if (partitions === undefined) topics.set(topic, new Set([partition]))
     else partitions.add(partition)
@@ -97,11 +96,11 @@ function union(wanted: readonly (readonly GroupPartition[])[]): Map<string, numb
 
 function groupLag(
   group: GroupDescription,
-  wanted: readonly GroupPartition[],
+  consumed: readonly GroupPartition[],
   { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets }
 ): GroupLag {
   let [knownLag, deletedLag, isComplete] = [0, 0, true]
-  const partitions = wanted.map(({ topic, partition, committed, owner }): PartitionLag => {
+  const partitions = consumed.map(({ topic, partition, committed, owner }): PartitionLag => {
     if (ends.isUnavailable(topic, partition)) {
       isComplete &&= committed === null
       return { topic, partition, committed, end: null, lag: null, note: 'offline, or its leader is unreachable', owner }

@@ -97,7 +97,7 @@ function missing(topic: string, partition: number): BrokerError {
   return new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `partition ${partition} of topic ${topic}`, detail)
 }
 
-function clampText({ topic, partition, wanted, new: taken, start }: ResetRow): string {
+function clampText({ topic, partition, wanted, new: clamped, start }: ResetRow): string {
   const [side, end] = wanted < start ? ['below', 'start'] : ['above', 'end']
-  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${taken} instead`
+  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${clamped} instead`
 }

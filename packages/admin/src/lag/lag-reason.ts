@@ -144,7 +144,8 @@ function isOwnerActive(
   }
 ): boolean {
   const owner = group.members.find(({ owned }) => owned?.get(topic)?.includes(partition))
-  const isOwned = (of: PartitionLagFacts): boolean => owner?.owned?.get(of.topic)?.includes(of.partition) ?? true
+  const isOwned = (candidate: PartitionLagFacts): boolean =>
+    owner?.owned?.get(candidate.topic)?.includes(candidate.partition) ?? true
   return group.partitions.some(each => isOwned(each) && group.nowMs - each.commitMs < ACTIVE_MS)
 }
 

@@ -62,9 +62,9 @@ export async function verifyTopics(
     for (const partition of partitions) {
       const log = { topic, partition, isCompacted, comparesTimestamps, onFetch: mirror.onFetch }
       const end = ends.get(topic, partition)
-      const wanted = (offsetsOf.get(`${topic}-${partition}`) ?? []).map(({ offset }) => offset)
+      const groupOffsets = (offsetsOf.get(`${topic}-${partition}`) ?? []).map(({ offset }) => offset)
       if (end === null) problems.push(`${topic}-${partition} is offline on the source`)
-      else results.push({ topic, partition, ...(await verifyPartition(mirror, log, end, wanted)) })
+      else results.push({ topic, partition, ...(await verifyPartition(mirror, log, end, groupOffsets)) })
     }
   }
   if (mirror.isFinal) problems.push(...(await lateWrites(source, topics, ends)))

@@ -16,10 +16,10 @@ import { requirePermission, requireSuccess, type TaskContext } from './context.t
 
 const ALL_USERS = 'User:*'
 
-export async function planCreateAcls(context: TaskContext, wanted: ChangeOf<'create-acls'>): Promise<Plan> {
+export async function planCreateAcls(context: TaskContext, requested: ChangeOf<'create-acls'>): Promise<Plan> {
   requireAuthorizer(context)
-  const principal = principalOf(wanted.principal)
-  const all = [...new Set(wanted.operations)].map(operation => ruleOf({ ...wanted, principal, operation }))
+  const principal = principalOf(requested.principal)
+  const all = [...new Set(requested.operations)].map(operation => ruleOf({ ...requested, principal, operation }))
   if (all.length === 0) throw new ChangeRejected('Select at least one operation.')
   const problem = ruleProblem(all[0] as AclRule)
   if (problem !== null) throw new ChangeRejected(`Invalid ACL: ${problem}.`)
@@ -27,7 +27,7 @@ export async function planCreateAcls(context: TaskContext, wanted: ChangeOf<'cre
   const [first] = rules
   if (first === undefined) throw new ChangeRejected('Nothing would change: these ACLs already exist.')
   return {
-    change: { ...wanted, principal, operations: rules.map(({ operation }) => operation) },
+    change: { ...requested, principal, operations: rules.map(({ operation }) => operation) },
     differences: rules.map(rule => ({ name: resourceText(rule), before: null, after: entryText(rule) })),
     warnings: creationWarnings(context, first),
     async apply() {

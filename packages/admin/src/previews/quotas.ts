@@ -3,14 +3,14 @@ import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { alterQuotas, entityParts } from '../requests/quotas.ts'
 import { requireConfigAccess, requireSuccess, type TaskContext } from './context.ts'
 
-export async function planQuotas(context: TaskContext, wanted: ChangeOf<'set-quotas'>): Promise<Plan> {
+export async function planQuotas(context: TaskContext, requested: ChangeOf<'set-quotas'>): Promise<Plan> {
   requireConfigAccess(context)
-  const { user, clientId } = wanted.entity
+  const { user, clientId } = requested.entity
   const current = [...context.image.quotas.all()].find(
     ({ entity }) => entity.user === user && entity.clientId === clientId
   )
   const before = new Map<string, number>(current?.values)
-  const after = new Map(wanted.limits)
+  const after = new Map(requested.limits)
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(key => before.get(key) !== after.get(key))
   if (changed.length === 0) throw new ChangeRejected('Nothing would change: the entity already has these quotas.')
   const ops = changed.map(key => ({ key, value: after.get(key) ?? 0, remove: !after.has(key) }))
@@ -26,7 +26,7 @@ export async function planQuotas(context: TaskContext, wanted: ChangeOf<'set-quo
     warnings.push('A default quota applies to every client without a more specific one.')
   if (user?.startsWith('User:')) warnings.push('Quotas use the user name without the prefix "User:".')
   return {
-    change: { ...wanted, removed: changed.filter(key => !after.has(key)) },
+    change: { ...requested, removed: changed.filter(key => !after.has(key)) },
     differences: changed.map(name => ({
       name,
       before: before.get(name)?.toString() ?? null,

@@ -230,8 +230,8 @@ export async function listReassignments(context: TaskContext, only: string | nul
   )
   const reassignments = shown.map((each): Reassignment => {
     const { topic, index: partition, from, to } = each
-    const size = sizes.of(each, each.leader)
-    const copies = each.adding.map(id => sizes.of(each, id))
+    const size = sizes.get(each, each.leader)
+    const copies = each.adding.map(id => sizes.get(each, id))
     if (size === null || copies.includes(null)) return { topic, partition, from, to, progress: null }
     const copied = copies.reduce<number>((sum, bytes) => sum + Math.min(size, bytes ?? 0), 0)
     return { topic, partition, from, to, progress: { copied, total: size * copies.length } }

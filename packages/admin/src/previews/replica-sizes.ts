@@ -14,17 +14,17 @@ export type ReplicaSizeSource = (
 
 export interface ReplicaSizes {
   /** A null value means unknown. */
-  of(partition: PartitionId, brokerId: number): number | null
+  get(partition: PartitionId, brokerId: number): number | null
   readonly missingBrokers: readonly number[]
 }
 
 /** Skips the broker id −1, which is the leader of an offline partition. */
 export async function collectSizes(
   source: ReplicaSizeSource,
-  wanted: readonly (PartitionId & { readonly brokers: readonly number[] })[]
+  requested: readonly (PartitionId & { readonly brokers: readonly number[] })[]
 ): Promise<ReplicaSizes> {
   const keyOf = ({ topicId, index }: PartitionId, brokerId: number): string => `${topicId} ${index} ${brokerId}`
-  const replicas = wanted.flatMap(({ topicId, index, brokers }) =>
+  const replicas = requested.flatMap(({ topicId, index, brokers }) =>
     brokers.filter(brokerId => brokerId !== -1).map(brokerId => ({ brokerId, partition: { topicId, index } }))
   )
   const sizes = new Map<string, number | null>()
@@ -42,7 +42,7 @@ export async function collectSizes(
     )
   )
   return {
-    of: (partition, brokerId) => sizes.get(keyOf(partition, brokerId)) ?? null,
+    get: (partition, brokerId) => sizes.get(keyOf(partition, brokerId)) ?? null,
     missingBrokers: missingBrokers.sort((a, b) => a - b)
   }
 }
@@ -59,7 +59,7 @@ export async function measure(
   )
   const total = { bytes: 0, unknownPartitions: 0 }
   for (const partition of needed) {
-    const size = sizes.of(partition, partition.leader)
+    const size = sizes.get(partition, partition.leader)
     if (size === null) total.unknownPartitions++
     else total.bytes += size * partition.copies
   }

@@ -1,5 +1,4 @@
 // Plans changes in the schema registry, through its REST API.
-
 import { CLUSTER_NAME, type Operation } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { type Registry, registryPath, type StoredVersion } from '../requests/schemas.ts'

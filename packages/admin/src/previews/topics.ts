@@ -18,24 +18,24 @@ import { originalReplicas } from './reassignments.ts'
 import { measure } from './replica-sizes.ts'
 import { configWarnings, type Values } from './topic-warnings.ts'
 
-export async function planCreateTopic(context: TaskContext, wanted: ChangeOf<'create-topic'>): Promise<Plan> {
-  const { topic: name } = wanted
+export async function planCreateTopic(context: TaskContext, requested: ChangeOf<'create-topic'>): Promise<Plan> {
+  const { topic: name } = requested
   if (!context.access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)) {
     requirePermission(context, 'CREATE', 'TOPIC', name)
   }
-  const send = async ({ partitions, replicationFactor, configs }: typeof wanted, validateOnly: boolean) => {
+  const send = async ({ partitions, replicationFactor, configs }: typeof requested, validateOnly: boolean) => {
     const topic = { name, partitions, replicationFactor, configs: configChangesOf(configs) }
     const topics = await createTopics(context.sender, [topic], validateOnly)
     requireSuccess(topics)
     return topics[0]
   }
   // The response has the defaults, unless the caller lacks DESCRIBE_CONFIGS.
-  const validated = context.isPreview ? await send(wanted, true) : undefined
+  const validated = context.isPreview ? await send(requested, true) : undefined
   const known = (count = -1): number | null => (count > 0 ? count : null)
-  const partitions = wanted.partitions ?? known(validated?.numPartitions)
-  const replicationFactor = wanted.replicationFactor ?? known(validated?.replicationFactor)
-  const change = { ...wanted, partitions, replicationFactor }
-  const own = new Map(wanted.configs)
+  const partitions = requested.partitions ?? known(validated?.numPartitions)
+  const replicationFactor = requested.replicationFactor ?? known(validated?.replicationFactor)
+  const change = { ...requested, partitions, replicationFactor }
+  const own = new Map(requested.configs)
   const values = [...valuesOf(context, own)].filter(([key]) => own.has(key))
   const isUnreplicated = replicationFactor === 1 && context.image.brokers.size > 1
   return {
@@ -59,11 +59,14 @@ export async function planCreateTopic(context: TaskContext, wanted: ChangeOf<'cr
   }
 }
 
-export async function planTopicConfigs(context: TaskContext, wanted: ChangeOf<'alter-topic-configs'>): Promise<Plan> {
-  requireConfigAccess(context, 'TOPIC', wanted.topic)
-  const topic = requireTopic(context, wanted.topic)
+export async function planTopicConfigs(
+  context: TaskContext,
+  requested: ChangeOf<'alter-topic-configs'>
+): Promise<Plan> {
+  requireConfigAccess(context, 'TOPIC', requested.topic)
+  const topic = requireTopic(context, requested.topic)
   const own = context.topicRules.overridesOf(topic)
-  const configs = wanted.configs.filter(([name, value]) => value !== (own.get(name) ?? null))
+  const configs = requested.configs.filter(([name, value]) => value !== (own.get(name) ?? null))
   if (configs.length === 0) throw new ChangeRejected('Nothing would change: the topic already has this configuration.')
   const update = { type: ConfigResourceType.topic, name: topic.name, changes: configChangesOf(configs) }
   if (context.isPreview) requireSuccess(await incrementalAlterConfigs(context.sender, [update], true))
@@ -76,7 +79,7 @@ export async function planTopicConfigs(context: TaskContext, wanted: ChangeOf<'a
   const shown = (name: string, values: Values, overrides: Values): string =>
     `${values.get(name) ?? ''}${overrides.has(name) ? '' : ' (default)'}`.trim()
   return {
-    change: { ...wanted, configs },
+    change: { ...requested, configs },
     differences: configs.map(([name]) => ({ name, before: shown(name, before, own), after: shown(name, after, next) })),
     warnings: [...internalWarnings(context, topic), ...configWarnings(before, after, lowestReplicationFactor(topic))],
     basis: topic.id,

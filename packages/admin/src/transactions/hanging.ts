@@ -1,5 +1,4 @@
 // Finds and aborts hanging transactions: open in a partition, but unknown to every coordinator (KIP-664).
-
 import { check } from '@streambus/client'
 import {
   describeProducersApi,
@@ -125,9 +124,9 @@ function openTransactions(
 function byLeader(topics: MetadataResponse['topics'], searched: PartitionsByTopic) {
   const byNode = new Map<number, TopicPartition[]>()
   for (const { name, partitions } of topics) {
-    const wanted = new Set(searched.get(name ?? '') ?? [])
+    const selected = new Set(searched.get(name ?? '') ?? [])
     for (const { partitionIndex, leaderId } of partitions) {
-      if (leaderId < 0 || !wanted.has(partitionIndex)) continue
+      if (leaderId < 0 || !selected.has(partitionIndex)) continue
       const targets = byNode.get(leaderId) ?? []
       byNode.set(leaderId, targets)
       targets.push({ topic: name ?? '', partition: partitionIndex })

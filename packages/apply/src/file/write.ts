@@ -87,8 +87,10 @@ export function aclEntries(rules: readonly AclRule[]): object[] {
   return sorted(Map.groupBy(rules, keyOf)).map(([, same]) => {
     const { principal, resourceType, resourceName, patternType, host } = same[0] as AclRule
     const [key = ''] = Object.entries(RESOURCE_KEYS).find(([, type]) => type === resourceType) ?? []
-    const operations = (wanted: AclRule['permission']): string[] | undefined => {
-      const found = same.filter(({ permission }) => permission === wanted).map(({ operation }) => lower(operation))
+    const operations = (permissionType: AclRule['permission']): string[] | undefined => {
+      const found = same
+        .filter(({ permission }) => permission === permissionType)
+        .map(({ operation }) => lower(operation))
       return found.length === 0 ? undefined : found.sort()
     }
     return {

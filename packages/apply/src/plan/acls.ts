@@ -16,9 +16,9 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const hasSubjects = await isStreamBus(target)
   const supported = acls.filter(({ rule }) => hasSubjects || rule.resourceType !== 'SUBJECT')
   if (supported.length < acls.length) plan.notes.add('the ACLs on subjects are skipped: Apache Kafka has none')
-  const wanted = new Map(supported.map(acl => [ruleKey(acl.rule), acl]))
+  const desired = new Map(supported.map(acl => [ruleKey(acl.rule), acl]))
   const existing = new Set(current.map(ruleKey))
-  const missing = [...wanted].filter(([key]) => !existing.has(key)).map(([, acl]) => acl)
+  const missing = [...desired].filter(([key]) => !existing.has(key)).map(([, acl]) => acl)
   // A new ACL can revoke the caller's access, so requests are as large as possible and begin with its own grants.
   const creations = missing
     .sort((a, b) => Number(grantsCaller(plan, b.rule)) - Number(grantsCaller(plan, a.rule)))
@@ -26,7 +26,7 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const rulesOf = (batch: readonly AclSpec[]): AclRule[] => batch.map(({ rule }) => rule)
   plan.add(creations, batch => createAcls(target, rulesOf(batch)), Infinity)
 
-  const unlisted = plan.pruned(current.filter(rule => !wanted.has(ruleKey(rule))))
+  const unlisted = plan.pruned(current.filter(rule => !desired.has(ruleKey(rule))))
   const deletions = unlisted
     .filter(rule => !grantsCaller(plan, rule))
     .map(rule => ({

@@ -23,7 +23,7 @@ export interface DesiredConfigs extends Located {
   readonly config: Settings
   readonly defaults?: Settings
   /** A setting that is not pruned. */
-  readonly keeps?: string
+  readonly neverPruned?: string
 }
 
 const VENDOR_PREFIXES = [
@@ -45,8 +45,12 @@ export function isForeignSetting(name: string, known: ReadonlyMap<string, unknow
   return !known.has(name) && !isOwnPrefix && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
 }
 
-/** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
-export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: DesiredConfigs, current: Configs): Edit[] {
+/** The edits that turn `current` into `desired`. An empty `current` means that the defaults are unknown. */
+export function editsOf(
+  plan: Plan,
+  { config, defaults = new Map(), neverPruned }: DesiredConfigs,
+  current: Configs
+): Edit[] {
   // Only a topic is described with all its settings, so only there a missing one is unknown.
   const isComplete = current.has('cleanup.policy')
   const edits: Edit[] = []
@@ -71,7 +75,7 @@ export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Des
       value !== null &&
       !config.has(name) &&
       !defaults.has(name) &&
-      name !== keeps &&
+      name !== neverPruned &&
       !THROTTLE_CONFIG.test(name)
   )
   return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, value: null }))]
@@ -114,20 +118,20 @@ function dataLoss({ name, before, value: after }: Edit): string[] {
 
 /** Returns the planned edits. */
 export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly DesiredConfigs[]): Promise<Edit[]> {
-  const byName = new Map(resources.map(wanted => [wanted.name, wanted]))
+  const byName = new Map(resources.map(desired => [desired.name, desired]))
   const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
     plan.errors.push({ at: byName.get(name)?.at ?? '', message })
   )
-  const items = resources.flatMap(wanted => {
-    const configs = current.get(wanted.name)
-    const edits = configs === undefined ? [] : editsOf(plan, wanted, configs)
+  const items = resources.flatMap(desired => {
+    const configs = current.get(desired.name)
+    const edits = configs === undefined ? [] : editsOf(plan, desired, configs)
     if (edits.length === 0) return []
     const details = edits.map(
       ({ name, before, value: after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
     )
-    const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, wanted.name, details)
-    const locate = (message: string): string => positionOf(wanted, message)
-    return [{ ...wanted, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
+    const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, desired.name, details)
+    const locate = (message: string): string => positionOf(desired, message)
+    return [{ ...desired, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
@@ -169,8 +173,8 @@ export async function planBrokerConfig(plan: Plan, config: Settings, { file }: S
     if (!isKafka && isIgnoredSetting(name)) plan.notes.add(`${name} has no effect in StreamBus`)
   }
   // Apache Kafka sets this itself, and refuses to remove it while eligible leader replicas are enabled.
-  const keeps = isKafka ? 'min.insync.replicas' : ''
-  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, keeps }])
+  const neverPruned = isKafka ? 'min.insync.replicas' : ''
+  const edits = await planConfigs(plan, 'broker', [{ name: '', at: file, config, neverPruned }])
   for (const [name, { ancestors }] of Object.entries(TOPIC_SETTINGS)) {
     if (ancestors.some(ancestor => edits.some(edit => edit.name === ancestor.name))) plan.changingDefaults.add(name)
   }

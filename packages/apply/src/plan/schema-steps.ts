@@ -19,8 +19,8 @@ export interface SchemaStep extends Located {
 export type SubjectVersion = SchemaVersion & { readonly subject: string }
 
 /** A version with an id needs IMPORT mode, which lasts only for this request. */
-export async function register(registry: Registry, subject: string, wanted: SchemaVersion): Promise<void> {
-  const { id, version, schemaType, schema, references, metadata, ruleSet } = wanted
+export async function register(registry: Registry, subject: string, desired: SchemaVersion): Promise<void> {
+  const { id, version, schemaType, schema, references, metadata, ruleSet } = desired
   const body = { id, version, schemaType, schema, references, metadata, ruleSet }
   const post = async (): Promise<void> =>
     void registryBody(await registry('POST', `${registryPath('subjects', subject)}/versions`, body))

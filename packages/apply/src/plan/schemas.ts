@@ -98,32 +98,32 @@ async function compareVersions(plan: SchemaPlan, registry: Registry, { name, ver
   const missing: Missing[] = []
   const deletions: SchemaStep[] = []
   const byNumber = new Map<number | undefined, StoredVersion>(found.versions.map(each => [each.version, each]))
-  for (const wanted of versions) {
-    const { at, version, id } = wanted
-    const stored = id === undefined ? await lookUp(registry, name, wanted, found) : byNumber.get(version)
-    if (stored === undefined) missing.push({ ...wanted, subject: name })
+  for (const desired of versions) {
+    const { at, version, id } = desired
+    const stored = id === undefined ? await lookUp(registry, name, desired, found) : byNumber.get(version)
+    if (stored === undefined) missing.push({ ...desired, subject: name })
     else if (id !== undefined && stored.id !== id) {
       plan.conflicts.push({ at, message: `version ${version} of subject ${name} has id ${stored.id}, not ${id}` })
     } else if (
       id !== undefined &&
-      (await lookUp(registry, name, wanted, { ...found, versions: [stored] }))?.id !== id
+      (await lookUp(registry, name, desired, { ...found, versions: [stored] }))?.id !== id
     ) {
       plan.conflicts.push({ at, message: `version ${version} of subject ${name} is another schema; add a new version` })
-    } else if (stored.deleted && !wanted.deleted) missing.push({ ...wanted, subject: name })
-    else if (wanted.deleted && !stored.deleted && plan.pruned([stored]).length > 0) {
-      deletions.push(softDelete(name, wanted, change('delete', 'subject', name, [`only version ${version}`])))
+    } else if (stored.deleted && !desired.deleted) missing.push({ ...desired, subject: name })
+    else if (desired.deleted && !stored.deleted && plan.pruned([stored]).length > 0) {
+      deletions.push(softDelete(name, desired, change('delete', 'subject', name, [`only version ${version}`])))
     }
   }
   return { missing, deletions }
 }
 
 /** The version with this schema, preferably a live one. Only the registry can tell whether two spellings are equal. */
-async function lookUp(registry: Registry, subject: string, wanted: SchemaVersion, { versions }: Subject) {
+async function lookUp(registry: Registry, subject: string, desired: SchemaVersion, { versions }: Subject) {
   if (versions.length === 0) return undefined
   const contentOf = ({ schemaType, schema, references, metadata, ruleSet }: SchemaVersion) => {
     return { schemaType, schema, references, metadata, ruleSet }
   }
-  const content = contentOf(wanted)
+  const content = contentOf(desired)
   let same = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
   if (same.length === 0) {
     const { status, json } = await registry('POST', `${registryPath('subjects', subject)}?deleted=true`, content)

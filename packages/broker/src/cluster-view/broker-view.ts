@@ -1,5 +1,4 @@
 // Read-only access to one broker's own state, for its metrics and health checks. ClusterView covers all brokers.
-
 import type { DiskSpace } from '@streambus/base'
 import type {
   BrokerFacts,

@@ -25,8 +25,15 @@ export function countReplicas(
   const countsOthers = isController || exitedWithoutController !== null
   // Offline replicas are counted separately.
   const corrupt = [...partitions.corruptPartitions()].filter(({ replica }) => replica?.corruption != null).length
-  const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
-  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, corrupt, laggingBrokers: new Set<number>() }
+  const leaderCounts = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
+  const counts = {
+    ...leaderCounts,
+    preferred: 0,
+    preferredLed: 0,
+    behind: 0,
+    corrupt,
+    laggingBrokers: new Set<number>()
+  }
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { index, leader, replicas, isr } = state

@@ -72,7 +72,7 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
     <Request extends unknown[], Response>(serve: (...request: Request) => Response | Promise<Response>) =>
     async (...request: Request): Promise<Response | null> =>
       view.status() === 'running' ? serve(...request) : null
-  const ofGroup = <T>(describe: (groupId: string) => Promise<T | null>) =>
+  const ifCoordinator = <T>(describe: (groupId: string) => Promise<T | null>) =>
     whileRunning(async (groupId: string) => {
       const found = await describe(groupId)
       return view.coordinatesGroup(groupId) ? { found } : null
@@ -83,8 +83,8 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
       const page = pageOf(groups, after, each => [each.group.groupId, rowsOfGroup(each)])
       return { ...page, shards: view.loadedShards().groups }
     }),
-    describeGroupLag: ofGroup(groupId => view.group(groupId)),
-    describeGroupMembers: ofGroup(groupId => view.groupDetails(groupId)),
+    describeGroupLag: ifCoordinator(groupId => view.group(groupId)),
+    describeGroupMembers: ifCoordinator(groupId => view.groupDetails(groupId)),
     listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
     listQueues: whileRunning(async (after: string | null) => {
       const page = pageOf(await view.queues(), after, ({ groupId: id, partitions }) => [
@@ -93,7 +93,7 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
       ])
       return { ...page, shards: view.loadedShards().groups }
     }),
-    describeQueue: ofGroup(groupId => view.queue(groupId)),
+    describeQueue: ifCoordinator(groupId => view.queue(groupId)),
     listTransactions: whileRunning((after: string | null) => {
       const page = pageOf([...view.transactions()], after, ({ transactionalId: id, partitions }) => [
         id,

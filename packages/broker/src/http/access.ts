@@ -1,5 +1,4 @@
 // Decides whether a request to the admin port needs a bearer token and has a valid one.
-
 import type { IncomingMessage } from 'node:http'
 import type { Trust } from '@streambus/console'
 import { type AdminResponse, failure, type Route } from './route.ts'

@@ -157,9 +157,11 @@ function checkNetwork(view: BrokerView): CheckResult {
 function checkCoordinator(view: BrokerView): CheckResult {
   const { shards, loading, failed } = view.coordinator()
   const problems: CheckResult[] = []
-  const of = (count: number, what: string): string => `${count} of ${shards} __consumer_offsets partitions ${what}`
-  if (failed > 0) problems.push({ state: 'degraded', message: of(failed, 'cannot be read (see the broker log)') })
-  if (loading > 0) problems.push({ state: 'degraded', message: of(loading, 'are loading') })
+  const shardsText = (count: number, what: string): string =>
+    `${count} of ${shards} __consumer_offsets partitions ${what}`
+  if (failed > 0)
+    problems.push({ state: 'degraded', message: shardsText(failed, 'cannot be read (see the broker log)') })
+  if (loading > 0) problems.push({ state: 'degraded', message: shardsText(loading, 'are loading') })
   return combineResults(problems)
 }
 

@@ -1,5 +1,4 @@
 // Mounts an API with its own paths, methods and errors on the admin port: the schema registry or the console.
-
 import type { IncomingMessage } from 'node:http'
 import type { ConsoleRequest } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
@@ -24,7 +23,7 @@ export interface MountedApi {
   owns(path: string): boolean
   handle(request: MountedRequest): Promise<AdminResponse>
   /** Builds an error response in this API's format. */
-  refuse(status: number, message: string): AdminResponse
+  errorResponse(status: number, message: string): AdminResponse
   /** Whether an accepted request on this route is audited as a change. Default: the API audits its own changes. */
   isChange?(method: string, route: string): boolean
   /** Whether a POST to this path only reads, so that it needs the same permissions as a GET. */
@@ -39,23 +38,26 @@ type ResolvedField = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isA
 
 export async function handleMounted(
   api: MountedApi,
-  { request, ...given }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
+  { request, ...resolved }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
   tokens: TokenCheck
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
-  const common = { ...given, method, accept, acceptEncoding, client, trust }
+  const common = { ...resolved, method, accept, acceptEncoding, client, trust }
   if (READ_METHODS.has(method)) return api.handle({ ...common, body: '' })
-  const isLookup = method === 'POST' && api.isLookup?.(given.path) === true
+  const isLookup = method === 'POST' && api.isLookup?.(resolved.path) === true
   if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
-    return api.refuse(401, 'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file')
+    return api.errorResponse(
+      401,
+      'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file'
+    )
   }
   if (method !== 'DELETE' && !CONTENT_TYPE.test(request.headers['content-type'] ?? '')) {
-    return api.refuse(415, 'HTTP 415 Unsupported Media Type: send Content-Type: application/json')
+    return api.errorResponse(415, 'HTTP 415 Unsupported Media Type: send Content-Type: application/json')
   }
   const body = await readLimited(request, api.bodyBytesMax)
-  if (body === null) return api.refuse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
+  if (body === null) return api.errorResponse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
   return api.handle({ ...common, body: body.toString('utf8') })
 }

@@ -1,5 +1,4 @@
 // The routes of the admin port: their request and response types, shared helpers, and lookup by method and path.
-
 import type { Operation } from '@streambus/admin/acl'
 import { assert, type Prng } from '@streambus/base'
 import type { ConsoleResponse } from '@streambus/console'
@@ -127,13 +126,13 @@ export class Router {
 
   find(method: string, path: string): RouteMatch {
     const segments = split(path)
-    const wanted = method === 'HEAD' ? 'GET' : method
+    const routeMethod = method === 'HEAD' ? 'GET' : method
     const allow = new Set<string>()
     for (const { route, segments: pattern } of this.#entries) {
       const params = match(pattern, segments)
       if (params === null) continue
       const isHeadRejected = method === 'HEAD' && route.hasNoHead === true
-      if (route.method === wanted && !isHeadRejected) return { kind: 'route', route, params }
+      if (route.method === routeMethod && !isHeadRejected) return { kind: 'route', route, params }
       allow.add(route.method)
       if (route.method === 'GET' && route.hasNoHead !== true) allow.add('HEAD')
     }

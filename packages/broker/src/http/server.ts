@@ -304,7 +304,7 @@ export class AdminServer {
     const rejection =
       tokenError(found.route, permissions, request.headers.authorization) ?? aclError(found.route, access)
     if (rejection !== null) return rejection
-    const given = {
+    const routeRequest = {
       params,
       query,
       accept: request.headers.accept,
@@ -322,7 +322,7 @@ export class AdminServer {
     }
     exchange.isBeingHandled = true
     this.#connections.began(request.socket)
-    return found.route.handle({ ...given, body })
+    return found.route.handle({ ...routeRequest, body })
   }
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */

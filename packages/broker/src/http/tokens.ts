@@ -55,10 +55,10 @@ export class Tokens {
   locationOf(authorization: string | undefined): string | null {
     const token = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1]
     this.#reread()
-    const given = digest(token ?? '')
+    const presented = digest(token ?? '')
     let found: string | null = null
     for (const known of [...this.#listed, ...this.#fromFile]) {
-      found = timingSafeEqual(known.digest, given) ? known.location : found
+      found = timingSafeEqual(known.digest, presented) ? known.location : found
     }
     return found
   }

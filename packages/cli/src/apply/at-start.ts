@@ -9,12 +9,12 @@ import { beforeSecure } from '../secure/before-secure.ts'
 /** Throws SpecError and ConfigErrors. */
 export async function applyHook(
   file: string,
-  given: RunOptions,
+  runOptions: RunOptions,
   call: Call<{ readonly brokers?: number; readonly secure?: boolean }>
 ): Promise<Pick<RunOptions, 'onStarted'>> {
   const { io, options } = call
   const spec = loadSpec(file, io.env)
-  const settings = options.secure === true ? beforeSecure(given) : given
+  const settings = options.secure === true ? beforeSecure(runOptions) : runOptions
   const config = await startConfig({ ...settings, environment: io.env, readFile: path => readFileSync(path) })
   return { onStarted: await startupHook(spec, config, options.brokers) }
 }

@@ -1,5 +1,4 @@
 // `streambus acl`: lists, adds, removes and tests ACLs.
-
 import { createAcls, deleteAcls, describeAcls, readAuthorizer, viaAnyBroker, viaController } from '@streambus/admin'
 import {
   type AclRule,

@@ -1,5 +1,4 @@
 // `streambus cluster elect`: runs a preferred or, with --unclean, an unclean leader election.
-
 import {
   abbreviatedList,
   diskRecoveryRemedy,

@@ -1,5 +1,4 @@
 // `streambus cluster leave`: decommissions a broker by reassigning its partitions and unregistering it.
-
 import { decommissionBroker, type ReassignmentPlan } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'

@@ -1,5 +1,4 @@
 // `streambus config`: describes, sets and resets the settings of a topic, group or broker.
-
 import {
   alterConfigs,
   ConfigResourceType,
@@ -24,9 +23,9 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
   const { args, options } = call
   const resource = parseResource(args[0] as string, args[1] as string)
   const configs = await withCluster(call, cluster => describeConfigs(cluster, resource))
-  const isWanted = resource.type === ConfigResourceType.broker ? isBrokerOverride : isOverride
+  const isChanged = resource.type === ConfigResourceType.broker ? isBrokerOverride : isOverride
   const rows = configs
-    .filter(config => options.all || isWanted(config))
+    .filter(config => options.all || isChanged(config))
     .map(config => ({
       name: config.name,
       value: config.isSensitive ? null : config.value,

@@ -215,10 +215,10 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
   }
 }
 
-function choosePartitions({ name, partitions }: TopicMetadata, wanted: readonly string[]): number[] {
+function choosePartitions({ name, partitions }: TopicMetadata, requested: readonly string[]): number[] {
   const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-  if (wanted.length === 0) return all
-  return wanted
+  if (requested.length === 0) return all
+  return requested
     .flatMap(text => text.split(','))
     .map(text => {
       const partition = parseInteger(text, '--partition', { min: 0, max: 2 ** 31 - 1 })

@@ -1,5 +1,4 @@
 // `streambus feature`: lists and sets the levels of the cluster's features.
-
 import { describeFeatures, updateFeatures } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import { withCluster, withController } from '../cluster.ts'
@@ -22,13 +21,15 @@ const LEVEL_MAX = 32_767
 /** Raises or lowers protocol features of the cluster, either all of them or none. */
 export async function featureSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
   const { io, args, options } = call
-  const wanted = parsePairs(args, 'feature').map(({ name, value }) => {
+  const updates = parsePairs(args, 'feature').map(({ name, value }) => {
     return { name: name.trim(), level: parseInteger(value.trim(), name, { min: 0, max: LEVEL_MAX }) }
   })
   const validateOnly = options.dryRun ?? false
-  const warning = await withController(call, cluster => updateFeatures(cluster, clientSoftware(), wanted, validateOnly))
+  const warning = await withController(call, cluster =>
+    updateFeatures(cluster, clientSoftware(), updates, validateOnly)
+  )
   if (warning) io.stderr.line(`streambus: warning: ${printable(warning)}`)
-  const levels = wanted.map(({ name, level }) => `${name}=${level}`).join(', ')
+  const levels = updates.map(({ name, level }) => `${name}=${level}`).join(', ')
   const text = `${validateOnly ? 'valid (dry run)' : 'set'}: ${levels}`
-  return printResult(call, { set: wanted, dryRun: validateOnly }, text)
+  return printResult(call, { set: updates, dryRun: validateOnly }, text)
 }

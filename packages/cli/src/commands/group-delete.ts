@@ -1,5 +1,4 @@
 // `streambus group delete`: deletes consumer groups after confirmation.
-
 import { deleteGroups, type FailedDeletion } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import { Errors, errorByCode } from '@streambus/protocol'

@@ -1,5 +1,4 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
-
 import { type GroupLag, lagOfGroups, lagText, rejectShareGroup } from '@streambus/admin'
 import { partialNotice, UNKNOWN } from '@streambus/admin/format'
 import {
@@ -29,13 +28,13 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   const { io, args, options } = call
   if (options.members && options.state) throw new UsageError('--members and --state are mutually exclusive')
   const isBrief = options.members === true || options.state === true
-  const wanted = [...new Set(args)]
+  const groupIds = [...new Set(args)]
   let missing = new MissingBrokers()
   const readGroups = async (cluster: ClusterClient): Promise<GroupLag[]> => {
     missing = new MissingBrokers()
-    const described = new Map((await describeGroups(cluster, wanted)).map(each => [each.groupId, each]))
+    const described = new Map((await describeGroups(cluster, groupIds)).map(each => [each.groupId, each]))
     const groups: GroupDescription[] = []
-    for (const groupId of wanted) {
+    for (const groupId of groupIds) {
       const each = described.get(groupId)
       if (each !== undefined && isUnknownGroup(each)) await rejectShareGroup(cluster, groupId, 'describe')
       if (each?.error) throw each.error
@@ -48,7 +47,7 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
     for (const each of found) print(sink, each, options)
   }
   if (isWatching(call)) {
-    return watchCluster(call, wanted.join(', '), async cluster => {
+    return watchCluster(call, groupIds.join(', '), async cluster => {
       const found = await readGroups(cluster)
       return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
     })

@@ -94,12 +94,12 @@ function noneText({ state, type }: GroupListOptions): string {
 
 /** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
 function filterOf(
-  wanted: readonly string[] | undefined,
+  requested: readonly string[] | undefined,
   option: string,
   allowed: readonly string[]
 ): (value: string) => boolean {
-  if (wanted === undefined) return () => true
-  const values = wanted.flatMap(text => text.split(',')).map(text => text.trim())
+  if (requested === undefined) return () => true
+  const values = requested.flatMap(text => text.split(',')).map(text => text.trim())
   const names = new Map(allowed.map(name => [name.toLowerCase(), name]))
   for (const value of values) {
     if (names.has(value.toLowerCase())) continue

@@ -150,9 +150,9 @@ async function sendSource(
   }
   const before = counters.records
   const encode = options.schema || options.keySchema ? await encodersOf(call) : null
-  const take: RecordHandler = (givenKey, given, extras) => {
-    const key = givenKey === null ? null : (encode?.key?.(givenKey) ?? givenKey)
-    const value = given === null ? null : (encode?.value?.(given) ?? given)
+  const take: RecordHandler = (rawKey, rawValue, extras) => {
+    const key = rawKey === null ? null : (encode?.key?.(rawKey) ?? rawKey)
+    const value = rawValue === null ? null : (encode?.value?.(rawValue) ?? rawValue)
     producer.append(
       key,
       value,

@@ -1,5 +1,4 @@
 // `streambus quota`: lists, sets and removes client quotas.
-
 import {
   alterQuotas,
   describeQuotas,
@@ -21,7 +20,7 @@ import { UsageError } from '../usage-error.ts'
 
 export async function quotaList(call: Call): Promise<number> {
   const quotas = await withCluster(call, cluster => describeQuotas(viaAnyBroker(cluster)))
-  const valueOf = ({ values }: Quotas, wanted: string) => values.find(({ key }) => key === wanted)?.value
+  const valueOf = ({ values }: Quotas, quotaKey: string) => values.find(({ key }) => key === quotaKey)?.value
   const bytes = (row: Quotas, key: string): string => {
     const value = valueOf(row, key)
     return value === undefined ? '' : `${formatBytes(value)}/s`
@@ -58,13 +57,13 @@ export async function quotaSet(call: Call<QuotaSetOptions>): Promise<number> {
 }
 
 function opsOf({ produce, fetch, requests, changes }: QuotaSetOptions) {
-  const given: readonly (readonly [key: string, option: string, text: string | undefined])[] = [
+  const flags: readonly (readonly [key: string, option: string, text: string | undefined])[] = [
     ['producer_byte_rate', '--produce', produce === undefined ? produce : settingValue('bytes', produce)],
     ['consumer_byte_rate', '--fetch', fetch === undefined ? fetch : settingValue('bytes', fetch)],
     ['request_percentage', '--requests', requests?.replace(/\s*%$/, '')],
     ['controller_mutation_rate', '--changes', changes]
   ]
-  const ops = given.flatMap(([key, option, text]) => {
+  const ops = flags.flatMap(([key, option, text]) => {
     if (text === undefined) return []
     const value = text.trim() === '' ? Number.NaN : Number(text)
     if (Number.isFinite(value) && value > 0) return [{ key, value, remove: false }]

@@ -1,5 +1,4 @@
 // `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
-
 import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,
@@ -13,7 +12,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
-import { type Column, printJson, printResult, printTable } from '../output/table.ts'
+import { type Column, printJson, printTable } from '../output/table.ts'
 import { confirm } from '../prompt.ts'
 import { KafkaStore } from '../redrive/kafka-store.ts'
 import type { Sink } from '../sink.ts'
@@ -47,7 +46,7 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
   return withCluster(call, async cluster => {
     if (options.dryRun || options.yes) return run(call, cluster, request)
     const preview = await lastReport(call, cluster, { ...request, isDryRun: true })
-    if (!preview.isAll || countOf(preview, 'sent') === 0) return printResult(call, preview, true)
+    if (!preview.isAll || countOf(preview, 'sent') === 0) return printReport(call, preview, true)
     printLetters(io.stderr, preview, true)
     if (await confirm(io, `send ${jobsText(preview)}? Every group of a source topic receives them`))
       return run(call, cluster, { ...request, ends: preview.ends })
@@ -92,7 +91,7 @@ function offsetRange(options: RedriveOptions): Record<'start' | 'until', DeadLet
 }
 
 async function run(call: Call<RedriveOptions>, cluster: ClusterClient, request: DeadLetterRedrive): Promise<number> {
-  return printResult(call, await lastReport(call, cluster, request), request.isDryRun)
+  return printReport(call, await lastReport(call, cluster, request), request.isDryRun)
 }
 
 /** The report is incomplete after Ctrl-C. An error is thrown after the counts so far have been printed. */
@@ -119,7 +118,7 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
   }
 }
 
-function printResult({ io, args, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
+function printReport({ io, args, options }: Call, report: DeadLetterReport, isDryRun: boolean): number {
   const { letters, isAll } = report
   if (options.json) printJson(io.stdout, { dryRun: isDryRun, complete: isAll, letters })
   else {

@@ -1,5 +1,4 @@
 // `streambus restore`: copies a backup, or a cut in an object store, into empty log directories and checks the copy.
-
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -34,9 +33,9 @@ const URL_SCHEME = /^[a-z][a-z\d]+:\/\//i
 
 /** Copies a backup into empty log directories and verifies them. Does not start a broker. */
 export function restore(call: Call<RestoreOptions>): Promise<number> {
-  const given = call.args[0] as string
-  const run = URL_SCHEME.test(given) ? restoreFromBucket : restoreFromDirectory
-  return run(call, given).catch(rethrowAsCliError)
+  const location = call.args[0] as string
+  const run = URL_SCHEME.test(location) ? restoreFromBucket : restoreFromDirectory
+  return run(call, location).catch(rethrowAsCliError)
 }
 
 async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promise<number> {
@@ -62,9 +61,9 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
   })
 }
 
-async function restoreFromDirectory(call: Call<RestoreOptions>, given: string): Promise<number> {
+async function restoreFromDirectory(call: Call<RestoreOptions>, location: string): Promise<number> {
   const { options } = call
-  const source = path.resolve(given)
+  const source = path.resolve(location)
   if (fs.existsSync(path.join(source, 'cluster.json')))
     throw new UsageError(`${source} is an object store: give its URL, ${pathToFileURL(source).href}`)
   const manifest = readManifest(source)

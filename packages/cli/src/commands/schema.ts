@@ -1,5 +1,4 @@
 // `streambus schema`: manages the subjects of the schema registry. `schema types` is in schema-types.ts.
-
 import fs from 'node:fs'
 import path from 'node:path'
 import { buffer } from 'node:stream/consumers'

@@ -20,8 +20,8 @@ export interface SecureInitOptions {
 
 export async function secureInit({ io, options }: Call<SecureInitOptions>): Promise<number> {
   const { dir: directory, host: named = [], renew: isRenewal = false } = options
-  const wanted = [...new Set([...named, ...hostsOf({ listeners: [], advertised: [] })])]
-  const made = await makeFiles({ directory, hosts: wanted, nowMs: io.clock.wallMs(), isRenewal })
+  const allHosts = [...new Set([...named, ...hostsOf({ listeners: [], advertised: [] })])]
+  const made = await makeFiles({ directory, hosts: allHosts, nowMs: io.clock.wallMs(), isRenewal })
   const files = filesIn(directory)
   const hosts = certificateHosts(files.broker)
   for (const host of hostsWithoutCertificate(files.broker, named)) {

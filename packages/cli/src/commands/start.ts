@@ -29,12 +29,12 @@ export async function start(call: Call<StartOptions>): Promise<number> {
     const plain = givenSettings(options)
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
     const hook = file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, plain, call)
-    const given =
+    const runOptions =
       options.secure === true ? await (await import('../secure/secured-start.ts')).securedStart(plain, io) : plain
     if (options.brokers !== undefined)
-      return await startLocalCluster(options.brokers, { ...given, applyFile: file }, io)
+      return await startLocalCluster(options.brokers, { ...runOptions, applyFile: file }, io)
     const { runBroker } = await import('@streambus/broker')
-    return await runBroker({ ...given, ...hook })
+    return await runBroker({ ...runOptions, ...hook })
   } catch (error) {
     const { ConfigErrors } = await import('@streambus/broker/config')
     if (!(error instanceof ConfigErrors)) throw error
@@ -51,7 +51,7 @@ function stopWithParent(): void {
   else process.once('disconnect', stop)
 }
 
-async function startLocalCluster(count: number, given: SharedOptions, io: Io): Promise<number> {
+async function startLocalCluster(count: number, runOptions: SharedOptions, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
   const [{ planBrokers }, { runBrokers }, { localClusterId, portProblem }, { nodeDisk, nodePrng }] = await Promise.all([
     import('../local-cluster/plan.ts'),
@@ -59,11 +59,11 @@ async function startLocalCluster(count: number, given: SharedOptions, io: Io): P
     import('@streambus/broker/local-cluster'),
     import('@streambus/base/node')
   ])
-  const input = { ...given, environment: io.env, readFile: (file: string) => readFileSync(file) }
+  const input = { ...runOptions, environment: io.env, readFile: (file: string) => readFileSync(file) }
   const config = await startConfig(input)
   const plans = planBrokers(count, config)
   const configs = await Promise.all(
-    plans.map(({ settings }) => startConfig({ ...input, flags: { ...given.flags, ...settings } }))
+    plans.map(({ settings }) => startConfig({ ...input, flags: { ...runOptions.flags, ...settings } }))
   )
   const problem = await portProblem(configs, io.clock)
   if (problem !== null) {
@@ -76,8 +76,8 @@ async function startLocalCluster(count: number, given: SharedOptions, io: Io): P
     const remedy = 'to grow that broker into a cluster, start the other brokers with --join'
     io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${remedy}`)
   }
-  const flags = { ...given.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
-  return runBrokers(plans, { ...given, flags }, io)
+  const flags = { ...runOptions.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
+  return runBrokers(plans, { ...runOptions, flags }, io)
 }
 
 /** Converts the flags into settings. */

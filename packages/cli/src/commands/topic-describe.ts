@@ -32,7 +32,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
   const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
   const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
-  const kept = retentionBoundsOf(configs, topic.partitions.length)
+  const bounds = retentionBoundsOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
   const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
   return {
@@ -40,8 +40,8 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
     id: topic.topicId,
     isInternal: topic.isInternal,
     configs: Object.fromEntries(configs.filter(isOverride).map(config => [config.name, config.value])),
-    keptAtMost: kept,
-    keeps: kept === null ? null : retentionText(kept, configs, topic.partitions.length),
+    keptAtMost: bounds,
+    keeps: bounds === null ? null : retentionText(bounds, configs, topic.partitions.length),
     partitions: topic.partitions
       .map(partition => ({
         partition: partition.partitionIndex,

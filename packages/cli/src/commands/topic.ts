@@ -1,5 +1,4 @@
 // `streambus topic`: lists, creates, alters and deletes topics. `topic describe` is in topic-describe.ts.
-
 import {
   alterConfigs,
   type ConfigChange,
@@ -56,7 +55,7 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
   const newTopics = args.map(name => ({ name, partitions, replicationFactor, configs }))
   const isTolerated = (code: number): boolean =>
     options.ifNotExists === true && code === Errors.TOPIC_ALREADY_EXISTS.code
-  const { topics, kept } = await withController(call, async cluster => {
+  const { topics, retentions } = await withController(call, async cluster => {
     const results = await createTopics(viaController(cluster), newTopics, validateOnly, timeoutMs)
     const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
     const found = new Map<string, EffectiveRetention>()
@@ -71,10 +70,10 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
         ? topic
         : { ...topic, numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
     )
-    return { topics: outcomes, kept: found }
+    return { topics: outcomes, retentions: found }
   })
   const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
-  printCreated(call, done, { kept, settings: configs.map(settingText) })
+  printCreated(call, done, { retentions, settings: configs.map(settingText) })
   for (const topic of topics) if (!isTolerated(topic.errorCode)) check(`topic ${topic.name}`, topic)
   return ExitCode.ok
 }
@@ -82,7 +81,10 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
 function printCreated(
   { io, options }: Call<TopicCreateOptions>,
   done: CreateTopicsResponse['topics'],
-  { kept, settings }: { readonly kept: ReadonlyMap<string, EffectiveRetention>; readonly settings: readonly string[] }
+  {
+    retentions,
+    settings
+  }: { readonly retentions: ReadonlyMap<string, EffectiveRetention>; readonly settings: readonly string[] }
 ): void {
   if (options.json) {
     printJson(
@@ -93,7 +95,7 @@ function printCreated(
         partitions: topic.numPartitions,
         replicationFactor: topic.replicationFactor,
         created: topic.errorCode === 0 && !options.dryRun,
-        keptAtMost: kept.get(topic.name)?.kept ?? null
+        keptAtMost: retentions.get(topic.name)?.bounds ?? null
       }))
     )
   } else {
@@ -102,7 +104,7 @@ function printCreated(
       const count = numPartitions < 0 ? '' : `, ${numPartitions} partition(s)`
       io.stdout.line(`topic ${name} ${errorCode === 0 ? verb + count : 'already exists'}`)
       if (errorCode === 0 && settings.length > 0) printIndented(io.stdout, settings.join(', '))
-      const text = kept.get(name)?.text
+      const text = retentions.get(name)?.text
       if (text) printIndented(io.stdout, `keeps ${text}`)
     }
   }
@@ -143,7 +145,7 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
     return validateOnly ? null : readEffectiveRetention(cluster, name).catch(() => null)
   })
   if (options.json) {
-    printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.kept ?? null })
+    printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.bounds ?? null })
     return ExitCode.ok
   }
   const deleted = (options.deleteConfig ?? []).map(setting => `${setting} reset to default`)

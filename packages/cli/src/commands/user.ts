@@ -1,5 +1,4 @@
 // `streambus user`: manages the SCRAM credentials of users.
-
 import { ALL_MECHANISMS, alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
 import { withCluster, withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'

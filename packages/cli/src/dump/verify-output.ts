@@ -7,7 +7,7 @@ import type { Sink } from '../sink.ts'
 const FINDINGS_MAX = 100
 
 interface FileFindings {
-  readonly kept: Finding[]
+  readonly listed: Finding[]
   damage: number
   warnings: number
   total: number
@@ -51,17 +51,17 @@ export class VerifyOutput {
   finding(finding: Finding): void {
     const { onlyPath } = this.#options
     if (onlyPath !== null && finding.path !== onlyPath) return
-    const found = this.#findings.get(finding.path) ?? { kept: [], damage: 0, warnings: 0, total: 0 }
+    const found = this.#findings.get(finding.path) ?? { listed: [], damage: 0, warnings: 0, total: 0 }
     this.#findings.set(finding.path, found)
     found.total++
     if (finding.severity === 'warning') found.warnings++
     if (finding.code === 'unreadable' && finding.severity === 'damage') this.#totals.unreadable++
     else if (finding.severity === 'damage') found.damage++
     // When the limit is reached, corruption findings replace less severe ones.
-    if (found.kept.length < FINDINGS_MAX) found.kept.push(finding)
+    if (found.listed.length < FINDINGS_MAX) found.listed.push(finding)
     else if (finding.severity === 'damage') {
-      const lesser = found.kept.findIndex(each => each.severity !== 'damage')
-      if (lesser >= 0) found.kept[lesser] = finding
+      const lesser = found.listed.findIndex(each => each.severity !== 'damage')
+      if (lesser >= 0) found.listed[lesser] = finding
     }
   }
 
@@ -122,7 +122,7 @@ export class VerifyOutput {
     if (!isSound) this.#totals.damaged++
     if (!isSound) this.#partitionDamage++
     if (found !== null && found.warnings > 0) this.#totals.warnings++
-    const findings = found?.kept ?? []
+    const findings = found?.listed ?? []
     const omitted = (found?.total ?? 0) - findings.length
     if (this.#options.json) {
       const shown = findings.map(({ severity, code, position, message, nextOffset }) => {

@@ -10,15 +10,15 @@ export interface SharedOptions extends RunOptions {
   readonly applyFile?: string | undefined
 }
 
-/** `given` has the options that all brokers share. Returns the exit code. */
-export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOptions, io: Io): Promise<number> {
+/** `shared` has the options that all brokers share. Returns the exit code. */
+export async function runBrokers(plans: readonly BrokerPlan[], shared: SharedOptions, io: Io): Promise<number> {
   const stopped = Promise.withResolvers<'stopped'>()
   const undo = io.onInterrupt(() => stopped.resolve('stopped'))
   const brokers = plans.map(({ nodeId, settings }) => {
-    const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...given.flags, ...settings }
+    const flags = { ...(io.stderr.isTty && { 'log.format': 'text' }), ...shared.flags, ...settings }
     const args = Object.entries(flags).flatMap(([name, value]) => ['--set', `${name}=${value}`])
-    const file = given.configFile === undefined ? [] : ['--config', given.configFile]
-    const apply = given.applyFile === undefined ? [] : ['--apply', given.applyFile]
+    const file = shared.configFile === undefined ? [] : ['--config', shared.configFile]
+    const apply = shared.applyFile === undefined ? [] : ['--apply', shared.applyFile]
     // JSON log lines already carry the broker id.
     const log = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
     return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], log })

@@ -109,8 +109,8 @@ function splitColumns(line: string, separator: string): string[] | null {
 function inOrder(columns: readonly string[], titles: readonly string[]): readonly string[] {
   const isNamed = ['topic', 'partition', 'offset'].every(name => titles.includes(name))
   if (!isNamed || columns.length !== titles.length) return columns
-  const wanted = ['group', 'topic', 'partition', 'offset'].filter(name => titles.includes(name))
-  return wanted.map(name => columns[titles.indexOf(name)] ?? '')
+  const knownTitles = ['group', 'topic', 'partition', 'offset'].filter(name => titles.includes(name))
+  return knownTitles.map(name => columns[titles.indexOf(name)] ?? '')
 }
 
 /** Data tools write whole numbers as 5.0 where another row of the column is empty. */

@@ -28,26 +28,29 @@ const ALL = [
 export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget {
   const { toOffset, shiftBy, toDatetime, byDuration, fromFile } = options
   const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number
-  const given: [option: string, target: () => ResetTarget][] = []
-  if (options.toEarliest) given.push(['--to-earliest', () => ({ kind: 'earliest' })])
-  if (options.toLatest) given.push(['--to-latest', () => ({ kind: 'latest' })])
+  const targets: [option: string, target: () => ResetTarget][] = []
+  if (options.toEarliest) targets.push(['--to-earliest', () => ({ kind: 'earliest' })])
+  if (options.toLatest) targets.push(['--to-latest', () => ({ kind: 'latest' })])
   if (toOffset !== undefined) {
-    given.push([
+    targets.push([
       '--to-offset',
       () => ({ kind: 'offset', offset: parseInteger(toOffset, '--to-offset', { min: 0, max }) })
     ])
   }
   if (shiftBy !== undefined) {
-    given.push(['--shift-by', () => ({ kind: 'shift', by: parseInteger(shiftBy, '--shift-by', { min, max }) })])
+    targets.push(['--shift-by', () => ({ kind: 'shift', by: parseInteger(shiftBy, '--shift-by', { min, max }) })])
   }
   if (toDatetime !== undefined) {
-    given.push(['--to-datetime', () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', nowMs) })])
+    targets.push([
+      '--to-datetime',
+      () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', nowMs) })
+    ])
   }
   if (byDuration !== undefined) {
-    given.push(['--by-duration', () => ({ kind: 'time', timestampMs: ago(byDuration, nowMs) })])
+    targets.push(['--by-duration', () => ({ kind: 'time', timestampMs: ago(byDuration, nowMs) })])
   }
-  if (fromFile !== undefined) given.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
-  const [first, second] = given
+  if (fromFile !== undefined) targets.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
+  const [first, second] = targets
   if (first === undefined && options.export) return { kind: 'current' }
   if (first === undefined) throw new UsageError(`specify a target: one of ${ALL}`)
   if (second !== undefined) throw new UsageError(`${first[0]} and ${second[0]} are mutually exclusive`)

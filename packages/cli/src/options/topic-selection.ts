@@ -29,14 +29,14 @@ function parsePartitions(list: string, text: string): number[] {
 /** Throws UsageError for an unknown partition, and BrokerError for an unknown topic. */
 export async function resolveTopics(cluster: ClusterClient, selection: TopicSelection): Promise<Map<string, number[]>> {
   const resolved = new Map<string, number[]>()
-  for (const [name, wanted] of selection) {
+  for (const [name, selected] of selection) {
     const { partitions } = await cluster.topic(name)
     const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-    const missing = wanted?.find(partition => !all.includes(partition))
+    const missing = selected?.find(partition => !all.includes(partition))
     if (missing !== undefined) {
       throw new UsageError(`--topic lists partition ${missing}, but topic ${name} has partitions 0 … ${all.length - 1}`)
     }
-    resolved.set(name, wanted === null ? all : [...wanted])
+    resolved.set(name, selected === null ? all : [...selected])
   }
   return resolved
 }

@@ -47,12 +47,12 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
 export async function readEffectiveRetention(cluster: ClusterClient, name: string): Promise<EffectiveRetention> {
   const partitions = (await cluster.topic(name)).partitions.length
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
-  const kept = retentionBoundsOf(configs, partitions)
-  return { kept, text: kept === null ? null : retentionText(kept, configs, partitions) }
+  const bounds = retentionBoundsOf(configs, partitions)
+  return { bounds, text: bounds === null ? null : retentionText(bounds, configs, partitions) }
 }
 
 export interface EffectiveRetention {
-  readonly kept: RetentionBounds | null
+  readonly bounds: RetentionBounds | null
   readonly text: string | null
 }
 

@@ -1,5 +1,4 @@
 // Prints tables, lists of facts and JSON, fitted to the width of the terminal.
-
 import { styleText } from 'node:util'
 import { printable } from '@streambus/admin/format'
 import { ExitCode } from '../exit-codes.ts'
@@ -65,9 +64,9 @@ interface Measured extends Pick<Column<never>, 'title' | 'canTruncate' | 'canOmi
 
 /** Omits droppable columns from the right until the remaining columns fit at their preferred widths. */
 function withoutDropped<C extends Measured>(columns: readonly C[], max: number): readonly C[] {
-  const wanted = ({ widest, canTruncate, wraps }: C): number =>
+  const preferredWidth = ({ widest, canTruncate, wraps }: C): number =>
     canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_MIN) : widest
-  const total = columns.reduce((sum, column) => sum + wanted(column) + GAP, -GAP)
+  const total = columns.reduce((sum, column) => sum + preferredWidth(column) + GAP, -GAP)
   const at = columns.findLastIndex(({ canOmit }) => canOmit)
   return total <= max || at < 0 ? columns : withoutDropped(columns.toSpliced(at, 1), max)
 }

@@ -1,5 +1,4 @@
 // Implements --watch: redraws a command's output in place until Ctrl-C.
-
 import { Writable } from 'node:stream'
 import { formatTimestamp, printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'

@@ -85,13 +85,13 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
 function timestampOf(record: Record<string, unknown>): number | null {
   const { timestamp = null, time = null } = record
   if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return integerOf(record, 'timestamp', -1)
-  const given = timestamp ?? time
-  if (given === null) return null
-  const timestampMs = typeof given === 'string' || typeof given === 'number' ? parseTimestamp(`${given}`) : null
+  const rawTime = timestamp ?? time
+  if (rawTime === null) return null
+  const timestampMs = typeof rawTime === 'string' || typeof rawTime === 'number' ? parseTimestamp(`${rawTime}`) : null
   if (timestampMs !== null) return timestampMs
   const name = timestamp === null ? 'time' : 'timestamp'
   throw new InputError(
-    `"${name}" is ${JSON.stringify(given)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
+    `"${name}" is ${JSON.stringify(rawTime)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
   )
 }
 

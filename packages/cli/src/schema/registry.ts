@@ -1,5 +1,4 @@
 // A client for the schema registry on a broker's admin port.
-
 import { type AdminAddress, requestJson } from '@streambus/admin/monitoring'
 import type { RegisteredSchema as SchemaResponse } from '@streambus/schema-registry/codec'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'

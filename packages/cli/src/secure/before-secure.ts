@@ -2,6 +2,6 @@
 import type { RunOptions } from '@streambus/broker'
 
 /** A broker with secured listeners that joins others needs a cluster CA, which --secure supplies. */
-export function beforeSecure(given: RunOptions): RunOptions & { readonly willHaveClusterCa: true } {
-  return { ...given, willHaveClusterCa: true }
+export function beforeSecure(runOptions: RunOptions): RunOptions & { readonly willHaveClusterCa: true } {
+  return { ...runOptions, willHaveClusterCa: true }
 }

@@ -24,13 +24,16 @@ import { beforeSecure } from './before-secure.ts'
  * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors and
  * filesystem errors.
  */
-export async function securedStart(given: RunOptions, io: Io): Promise<RunOptions> {
+export async function securedStart(runOptions: RunOptions, io: Io): Promise<RunOptions> {
   const load = (options: RunOptions): Promise<Config> =>
     startConfig({ ...beforeSecure(options), environment: io.env, readFile: file => readFileSync(file) })
-  const config = await load(given)
+  const config = await load(runOptions)
   const directory = path.join(config.values['log.dirs'][0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
-  const secured = (): RunOptions => ({ ...given, flags: { ...given.flags, ...secureSettings(config, files) } })
+  const secured = (): RunOptions => ({
+    ...runOptions,
+    flags: { ...runOptions.flags, ...secureSettings(config, files) }
+  })
   const mechanism = passwordLogin(await load(secured()))?.mechanism
   const fileOptions = { directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false, mechanism }
   const made = await makeFiles(fileOptions)

@@ -115,8 +115,8 @@ export function readingOf(
 
 function freeShareOf({ after }: ScrapeInterval): number | null {
   const shares = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
-    const of = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
-    return of('streambus_log_dir_free_bytes') / of('streambus_log_dir_total_bytes')
+    const metricValue = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
+    return metricValue('streambus_log_dir_free_bytes') / metricValue('streambus_log_dir_total_bytes')
   })
   // An offline directory has no figures.
   const known = shares.filter(Number.isFinite)
@@ -142,12 +142,13 @@ function requestsOf(interval: ScrapeInterval): RequestRate[] {
 
 function topicsOf(interval: ScrapeInterval): Reading['topics'] {
   const name = 'streambus_topic_bytes_in_total'
-  const of = (metric: string, topic: string): number => rate(interval, metric, labels => labels['topic'] === topic) ?? 0
+  const metricValue = (metric: string, topic: string): number =>
+    rate(interval, metric, labels => labels['topic'] === topic) ?? 0
   return labelsOf(interval.after, name, 'topic')
     .map(topic => ({
       topic,
-      bytesIn: of(name, topic),
-      bytesOut: of('streambus_topic_bytes_out_total', topic),
+      bytesIn: metricValue(name, topic),
+      bytesOut: metricValue('streambus_topic_bytes_out_total', topic),
       isInternal: isInternalTopic(topic)
     }))
     .filter(({ bytesIn, bytesOut }) => bytesIn + bytesOut > 0)

@@ -56,12 +56,12 @@ interface List {
 /**
  * Distributes the available lines round-robin among the lists that need more. Each non-empty list gets at least one.
  */
-function distributeLines(wanted: readonly number[], available: number): number[] {
-  const shares = wanted.map(lines => Math.min(lines, 1))
+function distributeLines(heights: readonly number[], available: number): number[] {
+  const shares = heights.map(lines => Math.min(lines, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
-  let left = Math.min(available, sum(wanted)) - sum(shares)
+  let left = Math.min(available, sum(heights)) - sum(shares)
   while (left > 0) {
-    for (const [at, lines] of wanted.entries()) {
+    for (const [at, lines] of heights.entries()) {
       if (left <= 0 || (shares[at] ?? 0) >= lines) continue
       shares[at] = (shares[at] ?? 0) + 1
       left--

@@ -111,7 +111,7 @@ function AccessTest({ page: { operations, bootstrap } }: { readonly page: Page }
     event.preventDefault()
     updateQuery(draft['on'] === 'cluster' ? { ...draft, name: '' } : draft)
   }
-  const asked = new URLSearchParams(TEST_PARAMETERS.map(name => [name, query.get(name) ?? '']))
+  const parameters = new URLSearchParams(TEST_PARAMETERS.map(name => [name, query.get(name) ?? '']))
   return html`
     <h2>Test access</h2>
     <form class="tools" onSubmit=${onSubmit}>
@@ -126,20 +126,20 @@ function AccessTest({ page: { operations, bootstrap } }: { readonly page: Page }
       <input aria-label="Client address" placeholder="any host" ...${field('from')} />
       <button type="submit" class="quiet">Test</button>
     </form>
-    ${asked.get('who') === '' ? null : html`<${AccessTestResult} key=${`${asked}`} asked=${asked} bootstrap=${bootstrap} />`}
+    ${parameters.get('who') === '' ? null : html`<${AccessTestResult} key=${`${parameters}`} parameters=${parameters} bootstrap=${bootstrap} />`}
   `
 }
 
 function AccessTestResult({
-  asked,
+  parameters,
   bootstrap
 }: {
-  readonly asked: URLSearchParams
+  readonly parameters: URLSearchParams
   readonly bootstrap: string
 }): VNode {
-  const { data, problem } = usePolled<Verdict>(`verdict?${asked}`, LIVE_MS)
+  const { data, problem } = usePolled<Verdict>(`verdict?${parameters}`, LIVE_MS)
   if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
-  const command = aclTestCommand(asked, bootstrap)
+  const command = aclTestCommand(parameters, bootstrap)
   return html`
     <ul class="findings" role="status">
       ${

@@ -33,7 +33,7 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     <${LagGraphs} id=${id} />
     <h2>Partitions</h2>
     <${Offsets} group=${data} />
-    <${Uncommitted} places=${data.uncommitted} />
+    <${Uncommitted} uncommitted=${data.uncommitted} />
     <h2>Members</h2>
     <${Consumers} group=${data} />
     <${ResetOffsets} group=${data} />
@@ -106,9 +106,9 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
   </table>`
 }
 
-function Uncommitted({ places }: { readonly places: Page['uncommitted'] }): VNode | null {
-  if (places.length === 0) return null
-  const names = places.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
+function Uncommitted({ uncommitted }: { readonly uncommitted: Page['uncommitted'] }): VNode | null {
+  if (uncommitted.length === 0) return null
+  const names = uncommitted.map(({ topic, partitions }) => `${topic} ${partitions.join(', ')}`)
   return html`<p class="soft">Assigned without a committed offset, so not included in the lag: ${names.join('; ')}.</p>`
 }
 
@@ -128,7 +128,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
           <th scope="row" title=${id}>${client}</th>
           <td>${host}</td>
           <td>${partitions.length === 0 ? html`<span class="soft">none</span>` : null}
-            ${partitions.map(of => html`<span class="share"><a href=${pageUrl('topics', of.topic)}>${of.topic}</a> ${of.partitions.join(', ')}</span>`)}
+            ${partitions.map(each => html`<span class="share"><a href=${pageUrl('topics', each.topic)}>${each.topic}</a> ${each.partitions.join(', ')}</span>`)}
           </td>
         </tr>`
       })}

@@ -1,5 +1,4 @@
 // The home page: current problems, traffic, and the groups with the highest lag.
-
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Totals } from '../../src/broker-facts.ts'
@@ -118,8 +117,8 @@ interface TilesProps {
 
 function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
   const none: Points = { times: [], values: [] }
-  const of = (name: SeriesName): Points => graphs?.[name] ?? none
-  const last = (name: SeriesName): number | null => of(name).values.findLast(value => value !== null) ?? null
+  const series = (name: SeriesName): Points => graphs?.[name] ?? none
+  const last = (name: SeriesName): number | null => series(name).values.findLast(value => value !== null) ?? null
   const seconds = (value: number): string => duration(value * 1000)
   const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
@@ -136,8 +135,8 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       title="Records" value=${rates === null ? unmeasured : atLeast + rate(rates.recordsIn)}
       text=${rates === null ? '' : `produced, ${bytes(rates.bytesIn)}/s; ${rate(rates.recordsOut)} consumed`}
       lines=${[
-        { label: 'produced', color: '--in', points: of('recordsIn') },
-        { label: 'consumed', color: '--out', points: of('recordsOut') }
+        { label: 'produced', color: '--in', points: series('recordsIn') },
+        { label: 'consumed', color: '--out', points: series('recordsOut') }
       ]}
       format=${rate}
     />`,
@@ -145,14 +144,14 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       title="Latency" value=${produce === null ? '–' : seconds(produce)}
       text=${produce === null ? 'no recent produce requests' : 'produce p99'}
       lines=${[
-        { label: 'produce p99', color: '--in', points: of('produceP99') },
-        { label: 'fetch p99', color: '--out', points: of('fetchP99') }
+        { label: 'produce p99', color: '--in', points: series('produceP99') },
+        { label: 'fetch p99', color: '--out', points: series('fetchP99') }
       ]}
       format=${seconds}
     />`,
     html`<${Tile}
       title="Disk" value=${atLeast + bytes(used)} text=${[free, html`<a href="#/topics?sort=size">by topic</a>`]}
-      lines=${[{ label: 'used', color: '--in', points: of('diskUsed') }]}
+      lines=${[{ label: 'used', color: '--in', points: series('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`
   ]

@@ -67,7 +67,7 @@ export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFil
       value=${query.get('find') ?? ''} onChange=${set('find')}
     />
     <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${set('in')}>
-      ${SEARCH_FIELDS.map(place => html`<option value=${place}>${place === 'anywhere' ? place : `in the ${place}`}</option>`)}
+      ${SEARCH_FIELDS.map(searchField => html`<option value=${searchField}>${searchField === 'anywhere' ? searchField : `in the ${searchField}`}</option>`)}
     </select>
     ${
       hasKinds

@@ -41,10 +41,10 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
   }
   const send = (path: string, body: ResetPreviewRequest | ResetRequest, isDone: boolean): void => {
     const own = begin()
-    const isWanted = (): boolean => own === latest.current
+    const isCurrent = (): boolean => own === latest.current
     void requestJson<OffsetReset[]>(path, { body }).then(
-      moves => isWanted() && setShown({ moves, isDone }),
-      (error: unknown) => isWanted() && setProblem(isDone ? changeErrorOf(error) : requestErrorOf(error))
+      moves => isCurrent() && setShown({ moves, isDone }),
+      (error: unknown) => isCurrent() && setProblem(isDone ? changeErrorOf(error) : requestErrorOf(error))
     )
   }
   const onSubmit = (event: Event): void => {
@@ -62,7 +62,7 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
     <h2>Reset offsets</h2>
     <form class="tools" onSubmit=${onSubmit} onInput=${begin}>
       <select aria-label="Partition" value=${chosen} onChange=${set(setChosen)}>
-        ${group.offsets.map(of => html`<option key=${idOf(of)} value=${idOf(of)}>${of.topic} ${of.partition}</option>`)}
+        ${group.offsets.map(each => html`<option key=${idOf(each)} value=${idOf(each)}>${each.topic} ${each.partition}</option>`)}
         <option key=${ALL} value=${ALL}>All partitions</option>
       </select>
       <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as Target['kind']))}>

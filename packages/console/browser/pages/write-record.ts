@@ -59,8 +59,8 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Reco
     const typed = { key: text('key'), value: text('value'), headers: text('headers') }
     const body = { topic: text('topic').trim(), partition: null, ...producedOf(typed, record) }
     try {
-      const place = await requestJson<Pick<Written, 'partition' | 'offset'>>('records', { body })
-      setWritten({ topic: body.topic, ...place, command: produceCommand(body, bootstrap) })
+      const position = await requestJson<Pick<Written, 'partition' | 'offset'>>('records', { body })
+      setWritten({ topic: body.topic, ...position, command: produceCommand(body, bootstrap) })
     } catch (error) {
       setProblem(changeErrorOf(error))
     }

@@ -36,13 +36,13 @@ export async function previewReset(
 ): Promise<ResetResult> {
   const committed = await committedOffsets(sources, id)
   if (committed === null || typeof committed === 'string') return committed
-  const wanted = committed
+  const selected = committed
     .filter(({ topic, partition }) => only === null || (topic === only.topic && partition === only.partition))
     .toSorted((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
   const store = recordStoreOf(sources.logs)
   const timeMs = target.kind === 'time' ? target.value : null
   const planned = Array.from(
-    Map.groupBy(wanted, ({ topic }) => topic),
+    Map.groupBy(selected, ({ topic }) => topic),
     async ([topic, offsets]) => {
       const partitions = offsets.map(({ partition }) => partition)
       const logs = await store.offsets(topic, partitions, { timeMs }).catch((error: Error) => error)

@@ -71,8 +71,8 @@ async function abort(
   const problem = await abortTransaction(target)
   if (problem !== null) return errorResponse(route, 409, problem)
   const { producerId: producer_id } = target
-  const place =
+  const subject =
     target.kind === 'known' ? { transactional_id: target.id } : { topic: target.topic, partition: target.partition }
-  changed('transaction aborted', caller, { ...place, producer_id })
+  changed('transaction aborted', caller, { ...subject, producer_id })
   return json(route, {})
 }

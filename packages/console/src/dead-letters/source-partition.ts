@@ -36,8 +36,10 @@ export function readLetter(record: RecordView, topic: string, partition: number)
 
 /** Drops the delay header, since the job has already waited. `original` replaces any earlier origin header. */
 function redrivenJob({ key, value, headers }: NewRecord, original: string): NewRecord {
-  const kept = withoutDeadLetterHeaders(headers).filter(each => each.key !== DELAY_HEADER && each.key !== ORIGIN_HEADER)
-  return { key, value, headers: [...kept, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
+  const jobHeaders = withoutDeadLetterHeaders(headers).filter(
+    each => each.key !== DELAY_HEADER && each.key !== ORIGIN_HEADER
+  )
+  return { key, value, headers: [...jobHeaders, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
 }
 
 const NO_COPY = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
@@ -98,11 +100,11 @@ export class SourcePartition {
       this.#isRetained(letter, log) ? letter.origin.offset + 1 : log.logStartOffset
     )
     yield* this.#redriven.scan(Math.min(...starts), log.highWatermark)
-    const wanted = letters.filter(letter => this.#isWanted(letter, log))
-    const offsets = new Set(wanted.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
+    const selected = letters.filter(letter => this.#isSelected(letter, log))
+    const offsets = new Set(selected.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
     let originals = { records: new Map<number, NewRecord>(), until: 0 }
     let jobs: Job[] = []
-    for (const letter of wanted) {
+    for (const letter of selected) {
       const { offset } = letter.origin
       if (letter.job === null && offset >= originals.until) {
         // Sending first keeps only one read in memory.
@@ -125,7 +127,7 @@ export class SourcePartition {
   }
 
   /** Whether the job must be sent. If not, reports the dead letter's outcome. */
-  #isWanted(letter: Letter, log: PartitionOffsets): boolean {
+  #isSelected(letter: Letter, log: PartitionOffsets): boolean {
     const { origin, job } = letter
     if (this.#redriven.has(this.#redriven.idOf(origin))) this.#settle(letter, 'redriven', null)
     else if (this.#isRetained(letter, log)) return true

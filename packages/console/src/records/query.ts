@@ -102,11 +102,11 @@ export type Match = (record: RecordView) => boolean
 /** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
 export function matcher(find: string, place: SearchField): Match {
   if (find === '') return () => true
-  const wanted = Buffer.from(find)
-  const inKey: Match = ({ key }) => key?.includes(wanted) === true
-  const inValue: Match = ({ value }) => value?.includes(wanted) === true
+  const searchBytes = Buffer.from(find)
+  const inKey: Match = ({ key }) => key?.includes(searchBytes) === true
+  const inValue: Match = ({ value }) => value?.includes(searchBytes) === true
   const inHeaders: Match = ({ headers }) =>
-    headers.some(({ key, value }) => key.includes(find) || value?.includes(wanted) === true)
+    headers.some(({ key, value }) => key.includes(find) || value?.includes(searchBytes) === true)
   if (place === 'key') return inKey
   if (place === 'value') return inValue
   if (place === 'headers') return inHeaders

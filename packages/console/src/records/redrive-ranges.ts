@@ -18,8 +18,8 @@ export async function rangesOf(
   throwIfUnavailable(topic, partitions, found)
   return partitions.flatMap((partition, at): Range[] => {
     const offsets = found[at] as PartitionOffsets
-    const wanted = (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
-    const next = Math.max(offsets.logStartOffset, wanted)
+    const requested = (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
+    const next = Math.max(offsets.logStartOffset, requested)
     const end = Math.min(offsets.highWatermark, offsets.lastStableOffset)
     return next < end ? [[partition, next, end]] : []
   })

@@ -11,7 +11,7 @@ interface Candidate<T> {
   readonly offset: number
   /** At most the timestamp of the next candidate, so that a round always takes a suffix of its partition. */
   timeMs: number
-  readonly kept: T
+  readonly item: T
 }
 
 interface Progress {
@@ -57,7 +57,7 @@ export async function* scanBack<T>(
     while (left > 0 && windows.some(isUnread)) {
       await scanner.read(windows.filter(isUnread).slice(0, READS_MAX), (window, record, fate) => {
         const { candidates, partition } = window
-        candidates.push({ offset: record.offset, timeMs: record.timestamp, kept: keep(record, partition, fate) })
+        candidates.push({ offset: record.offset, timeMs: record.timestamp, item: keep(record, partition, fate) })
         if (candidates.length > perPartition) window.low = (candidates.shift() as Candidate<T>).offset + 1
         return true
       })
@@ -88,7 +88,7 @@ function takeNewest<T>(windows: readonly Window<T>[], count: number): readonly T
     const isWhole = (counts.get(window)?.length ?? 0) === window.candidates.length
     window.progress.upper = isWhole ? window.low : (lowest.get(window) ?? window.progress.upper)
   }
-  return taken.map(({ candidate }) => candidate.kept)
+  return taken.map(({ candidate }) => candidate.item)
 }
 
 /** An unavailable partition keeps the offset that it had in the request's cursor. */

@@ -98,8 +98,8 @@ class ForwardScan<T> {
         span.end = Math.max(span.next, end)
         continue
       }
-      const wanted = this.#cursor.get(partition) ?? offsetAt(this.#others, offsets)
-      const first = Math.min(end, Math.max(offsets.logStartOffset, wanted))
+      const requested = this.#cursor.get(partition) ?? offsetAt(this.#others, offsets)
+      const first = Math.min(end, Math.max(offsets.logStartOffset, requested))
       this.#spans.set(partition, { partition, first, next: first, end })
     }
   }

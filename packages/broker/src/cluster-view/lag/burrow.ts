@@ -25,7 +25,7 @@ export interface StatusInput {
 }
 
 /**
- * Burrow's judgement of a group in one partition (core/internal/evaluator of linkedin/Burrow, and "Consumer Lag
+ * Burrow's evaluation of a group in one partition (core/internal/evaluator of linkedin/Burrow, and "Consumer Lag
  * Evaluation Rules" of its wiki), in its order:
  *
  * 1. no lag now: OK;

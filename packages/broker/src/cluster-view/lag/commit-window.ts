@@ -134,8 +134,8 @@ export class CommitWindows {
   }
 
   /** Call for every commit, in order. Returns false if the window limit has been reached. */
-  add(of: GroupPartition, commit: CommitSample): boolean {
-    const window = this.find(of) ?? this.#create(of)
+  add(groupPartition: GroupPartition, commit: CommitSample): boolean {
+    const window = this.find(groupPartition) ?? this.#create(groupPartition)
     window?.add(commit)
     return window !== null
   }

@@ -26,22 +26,22 @@ export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Rou
   }
 }
 
-export function summarizeGroup(of: GroupLagView): object {
-  const { group, trend } = of
+export function summarizeGroup(view: GroupLagView): object {
+  const { group, trend } = view
   return {
     group: group.groupId,
     type: group.type,
     state: group.stateName,
     protocol_type: group.protocolTypeName,
-    members: of.memberCount,
-    lag: of.lag,
-    known_lag: of.knownLag,
-    unknown_partitions: of.unknownPartitions,
-    hidden_offsets: of.hiddenOffsets,
-    lag_seconds: of.lagSeconds,
+    members: view.memberCount,
+    lag: view.lag,
+    known_lag: view.knownLag,
+    unknown_partitions: view.unknownPartitions,
+    hidden_offsets: view.hiddenOffsets,
+    lag_seconds: view.lagSeconds,
     // JSON has no infinity.
-    retention_headroom_seconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
-    status: of.status,
+    retention_headroom_seconds: view.headroomSeconds === Number.POSITIVE_INFINITY ? null : view.headroomSeconds,
+    status: view.status,
     trend: trend && { direction: trend.direction, records_per_second: trend.recordsPerSecond }
   }
 }
@@ -93,24 +93,24 @@ function describeMember({ memberId, instanceId, clientId, clientHost, assignment
   }
 }
 
-function describeOffset(of: PartitionLagView): object {
+function describeOffset(view: PartitionLagView): object {
   return {
-    topic: of.topic,
-    partition: of.partition,
-    committed_offset: of.committedOffset,
-    metadata: of.metadata,
-    committed_at: new Date(of.commitMs).toISOString(),
-    start_offset: of.logStartOffset,
-    end_offset: of.endOffset,
-    lag: of.lag,
-    hidden_offsets: of.hiddenOffsets,
-    lost_records: of.lostRecords,
-    above_end: of.isAboveEnd,
-    held_back: of.isHeldBack,
-    lag_seconds: of.lagSeconds,
+    topic: view.topic,
+    partition: view.partition,
+    committed_offset: view.committedOffset,
+    metadata: view.metadata,
+    committed_at: new Date(view.commitMs).toISOString(),
+    start_offset: view.logStartOffset,
+    end_offset: view.endOffset,
+    lag: view.lag,
+    hidden_offsets: view.hiddenOffsets,
+    lost_records: view.lostRecords,
+    above_end: view.isAboveEnd,
+    held_back: view.isHeldBack,
+    lag_seconds: view.lagSeconds,
     // JSON has no infinity.
-    retention_headroom_seconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
-    status: of.status
+    retention_headroom_seconds: view.headroomSeconds === Number.POSITIVE_INFINITY ? null : view.headroomSeconds,
+    status: view.status
   }
 }
 

@@ -105,8 +105,8 @@ function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
 function familiesOf(requested: readonly string[]): ReadonlySet<MetricKey> | AdminResponse {
   const found = new Set<MetricKey>()
   for (const text of requested) {
-    const isWanted = nameFilter([text])
-    const keys = [...FAMILIES].filter(([name]) => isWanted(name)).map(([, key]) => key)
+    const isSelected = nameFilter([text])
+    const keys = [...FAMILIES].filter(([name]) => isSelected(name)).map(([, key]) => key)
     if (keys.length === 0) return badFamily(text)
     for (const key of keys) found.add(key)
   }
@@ -148,9 +148,9 @@ function truncated(text: string): string {
 }
 
 /** Matches exact names, and prefixes that end with `*`. An empty list matches every name. */
-function nameFilter(wanted: readonly string[]): (name: string) => boolean {
-  if (wanted.length === 0) return () => true
-  const exact = new Set(wanted)
-  const prefixes = wanted.filter(each => each.endsWith('*')).map(each => each.slice(0, -1))
+function nameFilter(patterns: readonly string[]): (name: string) => boolean {
+  if (patterns.length === 0) return () => true
+  const exact = new Set(patterns)
+  const prefixes = patterns.filter(each => each.endsWith('*')).map(each => each.slice(0, -1))
   return name => exact.has(name) || prefixes.some(prefix => name.startsWith(prefix))
 }

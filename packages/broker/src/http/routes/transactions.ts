@@ -1,5 +1,4 @@
 // GET /api/v1/transactions: the cluster's transactional ids, page by page, and its hanging transactions.
-
 import type { Clock } from '@streambus/base'
 import type { TransactionView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
@@ -33,9 +32,9 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
       const { page, paging } = pageAfter(all, query, limit, ({ transactionalId }) => transactionalId)
       const { hanging } = value
       return json(200, {
-        transactions: page.map(each => summarise(each, clock.wallMs())),
+        transactions: page.map(each => summarize(each, clock.wallMs())),
         ...paging,
-        hanging: hanging.slice(0, HANGING_MAX).map(summariseHanging),
+        hanging: hanging.slice(0, HANGING_MAX).map(summarizeHanging),
         hanging_total: hanging.length,
         missing_brokers: missingBrokers
       })
@@ -43,7 +42,7 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
   }
 }
 
-function summarise(transaction: TransactionView, nowMs: number): object {
+function summarize(transaction: TransactionView, nowMs: number): object {
   const { transactionalId, state, startedMs, timeoutMs, producerId, producerEpoch, partitions } = transaction
   const isOpen = state === 'Ongoing' || isEnding(transaction)
   return {
@@ -57,12 +56,13 @@ function summarise(transaction: TransactionView, nowMs: number): object {
   }
 }
 
-function summariseHanging({ topic, partition, producerId, producerEpoch, ...of }: HangingTransaction): object {
+function summarizeHanging({ topic, partition, producerId, producerEpoch, ...transaction }: HangingTransaction): object {
   return {
     topic,
     partition,
-    first_offset: of.firstOffset,
-    last_write_at: of.lastTimestampMs > DATE_MS_MAX ? null : new Date(of.lastTimestampMs).toISOString(),
+    first_offset: transaction.firstOffset,
+    last_write_at:
+      transaction.lastTimestampMs > DATE_MS_MAX ? null : new Date(transaction.lastTimestampMs).toISOString(),
     producer_id: producerId,
     producer_epoch: producerEpoch
   }

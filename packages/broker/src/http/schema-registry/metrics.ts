@@ -33,14 +33,14 @@ export function bindSchemas(
       checked(isCompatible)
     },
     schemaLookedUp: isFound => cells.schemaCache.child(isFound ? 'hit' : 'miss').add(1),
-    damaged: (offset, error) =>
+    corruptRecord: (offset, error) =>
       log.error('skipped an unreadable record in _schemas', {
         event: 'schema_record_damaged',
         offset,
         err: error
       }),
-    conflict({ message, id, ...place }) {
-      if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...place })
+    conflict({ message, id, ...location }) {
+      if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...location })
       conflicts.add(message)
     },
     countFailed(error) {

@@ -21,7 +21,7 @@ const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)
 export interface SchemaProbe extends RegistryProbe {
   responded(route: string, status: number, durationMs: number): void
   /** A record of the topic cannot be read, and is skipped. */
-  damaged(offset: number, error: Error): void
+  corruptRecord(offset: number, error: Error): void
   conflict(conflict: IdConflict): void
   bug(error: Error): void
   /** The schemas could not be counted, because `_schemas` is unreadable. */
@@ -146,7 +146,7 @@ export class SchemaApi {
       nextTurn === null ? await import('@streambus/schema-registry') : await loadRegistry(nextTurn)
     const registry = new Registry(
       topic,
-      (offset, error) => probe.damaged(offset, error),
+      (offset, error) => probe.corruptRecord(offset, error),
       conflict => probe.conflict(conflict)
     )
     const api = new Api({ registry, probe, clusterId, version }, error => probe.bug(error))

@@ -94,7 +94,7 @@ export class SchemaService {
       handle: ({ method, path, query, accept, body, access }) =>
         this.route.handle({ method, path, query, accept, body, rights: access?.registryRights() }),
       isLookup: path => LOOKUP_PATH.test(path),
-      refuse: registryError,
+      errorResponse: registryError,
       // The other POST routes are lookups and compatibility tests.
       isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
     }

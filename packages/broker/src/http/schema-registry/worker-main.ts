@@ -56,7 +56,7 @@ const log: SchemaLog = {
 
 const api = new RegistryApi(
   {
-    registry: new Registry(log, report('damaged'), report('conflict')),
+    registry: new Registry(log, report('corruptRecord'), report('conflict')),
     probe: {
       schemaRegistered: report('schemaRegistered'),
       compatibilityChecked: report('compatibilityChecked'),

@@ -70,7 +70,7 @@ export class WebConsole {
         request.path.startsWith('/console/api/admin/')
           ? (await import('../../http/console/admin-tasks.ts')).handleConsoleAdmin(options, request)
           : (await this.#apiFor(request)).handle(request),
-      refuse: (status, message) => {
+      errorResponse: (status, message) => {
         const text = JSON.stringify({ message })
         return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }
       }

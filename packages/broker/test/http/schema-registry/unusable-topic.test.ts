@@ -31,7 +31,7 @@ test('a topic that cannot be read does not look like one without schemas', async
       compatibilityChecked() {},
       schemaLookedUp() {},
       responded() {},
-      damaged() {},
+      corruptRecord() {},
       conflict() {},
       bug() {},
       countFailed: error => void countFailed.push(error.message)

@@ -35,7 +35,7 @@ test('the registry thread writes through the broker, decides again when fenced, 
       compatibilityChecked() {},
       schemaLookedUp() {},
       responded() {},
-      damaged() {},
+      corruptRecord() {},
       conflict() {},
       countFailed() {}
     },
