@@ -61,7 +61,6 @@ export type CellOf<D> =
     : never
 
 export interface DefinitionOptions<Labels extends readonly string[]> {
-  readonly unit?: Unit
   readonly labels?: Labels
   /** Default 'local'. */
   readonly scope?: Scope
@@ -75,13 +74,19 @@ export interface DefinitionOptions<Labels extends readonly string[]> {
 
 type Shape<Type extends MetricType> = Pick<Definition<Type>, 'type' | 'name' | 'help' | 'buckets'>
 
+/** By Prometheus convention, a name ends in its unit, which only a counter's `_total` may follow. */
+function unitOf(name: string): Unit {
+  if (/_seconds(_total)?$/.test(name)) return 'seconds'
+  return /_bytes(_total)?$/.test(name) ? 'bytes' : null
+}
+
 function define<Type extends MetricType, const Labels extends readonly string[]>(
   shape: Shape<Type>,
   options: DefinitionOptions<Labels>
 ): Definition<Type, Labels> {
   return {
     ...shape,
-    unit: options.unit ?? null,
+    unit: unitOf(shape.name),
     // Without `labels` the type parameter is inferred as the empty tuple.
     labels: options.labels ?? ([] as unknown as Labels),
     scope: options.scope ?? 'local',

@@ -13,16 +13,15 @@ export const adminMetrics = {
     httpRequestDuration: histogram(
       'streambus_http_request_duration_seconds',
       'Duration of requests on the admin port.',
-      { unit: 'seconds', labels: ['method', 'route'], buckets: 'requestSeconds' }
+      { labels: ['method', 'route'], buckets: 'requestSeconds' }
     ),
     httpRequestsInFlight: gauge('streambus_http_requests_in_flight', 'Requests in flight on the admin port.'),
     httpRequestSize: histogram(
       'streambus_http_request_size_bytes',
       'Declared size of request bodies on the admin port.',
-      { unit: 'bytes', buckets: 'sizeBytes' }
+      { buckets: 'sizeBytes' }
     ),
     httpResponseSize: histogram('streambus_http_response_size_bytes', 'Size of responses on the admin port.', {
-      unit: 'bytes',
       buckets: 'sizeBytes'
     }),
     httpRateLimited: counter(
@@ -44,7 +43,6 @@ export const adminMetrics = {
     ),
     otelExport: histogram('streambus_otel_export_seconds', 'Time to export one batch of spans, including retries.', {
       ...signal,
-      unit: 'seconds',
       buckets: 'requestSeconds'
     }),
     otelExportErrors: counter(

@@ -2,7 +2,6 @@
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 const cluster = { scope: 'cluster' } as const
-const seconds = { unit: 'seconds' } as const
 
 export const brokerMetrics = {
   ...ownedBy('broker', {
@@ -28,11 +27,7 @@ export const brokerMetrics = {
     brokerInfo: gauge('streambus_broker_info', 'Always 1; the labels identify the broker.', {
       labels: ['broker_id', 'cluster_id', 'rack', 'roles']
     }),
-    startTimestamp: gauge(
-      'streambus_start_timestamp_seconds',
-      "Unix time at which the broker's startup began.",
-      seconds
-    ),
+    startTimestamp: gauge('streambus_start_timestamp_seconds', "Unix time at which the broker's startup began."),
     brokerState: gauge('streambus_broker_state', "1 for the broker's current state, 0 for the others.", {
       labels: ['state']
     }),
@@ -47,7 +42,6 @@ export const brokerMetrics = {
       { labels: ['check'] }
     ),
     healthCheckDuration: histogram('streambus_health_check_seconds', 'Duration of a health check.', {
-      ...seconds,
       labels: ['check'],
       buckets: 'requestSeconds'
     })
@@ -59,7 +53,7 @@ export const brokerMetrics = {
     bufferPool: gauge(
       'streambus_buffer_pool_bytes',
       'Memory of pooled buffers: in use by requests and responses (taken), or free (idle).',
-      { unit: 'bytes', labels: ['state'] }
+      { labels: ['state'] }
     )
   }),
   ...ownedBy('self', {
@@ -72,11 +66,7 @@ export const brokerMetrics = {
     metricsRender: histogram(
       'streambus_metrics_render_seconds',
       'Time to render one scrape, by format. Scrapes served from the cache (metrics.cache.ms) are not counted.',
-      {
-        ...seconds,
-        labels: ['format'],
-        buckets: 'requestSeconds'
-      }
+      { labels: ['format'], buckets: 'requestSeconds' }
     )
   })
 }

@@ -47,7 +47,7 @@ export const connectionMetrics = {
     socketBuffered: gauge(
       'streambus_socket_buffered_bytes',
       'Memory held by incomplete requests (in) and by responses that clients have not read yet (out).',
-      { unit: 'bytes', labels: ['direction'] }
+      { labels: ['direction'] }
     ),
     responseQueueSize: gauge(
       'streambus_response_queue_size',

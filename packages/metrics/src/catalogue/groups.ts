@@ -52,12 +52,12 @@ export const groupMetrics = {
     consumerGroupLagSeconds: gauge(
       'streambus_consumer_group_lag_seconds',
       'Age of the oldest record that a group has not consumed; 0 without lag.',
-      { ...group, unit: 'seconds' }
+      group
     ),
     consumerGroupTopicLagSeconds: gauge(
       'streambus_consumer_group_topic_lag_seconds',
       'Age of the oldest record of a topic that a group has not consumed; 0 without lag.',
-      { ...topic, unit: 'seconds' }
+      topic
     ),
     consumerGroupStatus: gauge(
       'streambus_consumer_group_status',
@@ -67,7 +67,7 @@ export const groupMetrics = {
     consumerGroupRetentionHeadroom: gauge(
       'streambus_consumer_group_retention_headroom_seconds',
       "Time until retention may delete the group's next unconsumed record; +Inf if it will not.",
-      { ...topic, unit: 'seconds' }
+      topic
     ),
     consumerGroupLostRecords: gauge(
       'streambus_consumer_group_lost_records',
@@ -85,7 +85,7 @@ export const groupMetrics = {
     consumerGroupRebalance: histogram(
       'streambus_consumer_group_rebalance_seconds',
       'Duration of a rebalance, from its trigger until every member has its assignment.',
-      { ...owner, unit: 'seconds', labels: ['reason'], buckets: 'longSeconds' }
+      { ...owner, labels: ['reason'], buckets: 'longSeconds' }
     ),
     consumerGroupOffsetCommits: counter(
       'streambus_consumer_group_offset_commits_total',
@@ -105,7 +105,7 @@ export const groupMetrics = {
     coordinatorLoad: histogram(
       'streambus_coordinator_load_seconds',
       'Time to load one partition of __consumer_offsets (group) or __transaction_state (transaction).',
-      { ...owner, unit: 'seconds', labels: ['coordinator'], buckets: 'requestSeconds' }
+      { ...owner, labels: ['coordinator'], buckets: 'requestSeconds' }
     )
   }),
   ...ownedBy('lagState', {

@@ -4,9 +4,9 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 // The `group` label is the Raft group, which is always "metadata".
 
 const cluster = { scope: 'cluster' } as const
-const event = { labels: ['event'], unit: 'seconds', buckets: 'requestSeconds' } as const
+const event = { labels: ['event'], buckets: 'requestSeconds' } as const
 const quorum = { labels: ['group'] } as const
-const quorumTime = { ...quorum, unit: 'seconds', buckets: 'diskSeconds' } as const
+const quorumTime = { ...quorum, buckets: 'diskSeconds' } as const
 const snapshot = { labels: ['group', 'op'], whenEmpty: ['metadata', 'write'] } as const
 const peer = { labels: ['group', 'peer'], whenEmpty: ['metadata', ''] } as const
 
@@ -26,8 +26,7 @@ export const metadataMetrics = {
     ),
     metadataLagSeconds: gauge(
       'streambus_metadata_lag_seconds',
-      'Time for which this broker has been applying committed metadata without catching up; 0 when it is caught up.',
-      { unit: 'seconds' }
+      'Time for which this broker has been applying committed metadata without catching up; 0 when it is caught up.'
     ),
     controllerQueueSize: gauge('streambus_controller_queue_size', "Commands waiting in the controller's queue."),
     controllerEventQueue: histogram(
@@ -63,7 +62,7 @@ export const metadataMetrics = {
     raftUncommitted: gauge('streambus_raft_uncommitted_entries', 'Entries appended but not yet committed.', quorum),
     raftUnapplied: gauge('streambus_raft_unapplied_entries', 'Entries committed but not yet applied.', quorum),
     raftLogEntries: gauge('streambus_raft_log_entries', 'Entries in the metadata log since the last snapshot.', quorum),
-    raftLogSize: gauge('streambus_raft_log_size_bytes', 'Size of the metadata log.', { ...quorum, unit: 'bytes' }),
+    raftLogSize: gauge('streambus_raft_log_size_bytes', 'Size of the metadata log.', quorum),
     raftProposals: counter('streambus_raft_proposals_total', 'Raft proposals by result: committed or failed.', {
       labels: ['group', 'result']
     }),
@@ -91,16 +90,9 @@ export const metadataMetrics = {
     raftSnapshotDuration: histogram(
       'streambus_raft_snapshot_seconds',
       'Time to write, send or load a metadata snapshot.',
-      {
-        ...snapshot,
-        unit: 'seconds',
-        buckets: 'longSeconds'
-      }
+      { ...snapshot, buckets: 'longSeconds' }
     ),
-    raftSnapshotSize: gauge('streambus_raft_snapshot_size_bytes', 'Size of the latest metadata snapshot.', {
-      ...snapshot,
-      unit: 'bytes'
-    }),
+    raftSnapshotSize: gauge('streambus_raft_snapshot_size_bytes', 'Size of the latest metadata snapshot.', snapshot),
     raftApply: histogram(
       'streambus_raft_apply_seconds',
       'Time to apply one committed batch of metadata records.',
@@ -119,7 +111,7 @@ export const metadataMetrics = {
     raftElectionDuration: histogram(
       'streambus_raft_election_seconds',
       'Time for which this broker knew no active controller before an election ended.',
-      { ...quorum, whenEmpty: ['metadata'], unit: 'seconds', buckets: 'longSeconds' }
+      { ...quorum, whenEmpty: ['metadata'], buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('replication', {
@@ -131,19 +123,12 @@ export const metadataMetrics = {
     raftPeerContact: gauge(
       'streambus_raft_peer_last_contact_seconds',
       "Time since the active controller's last contact with a voter or observer.",
-      {
-        ...peer,
-        unit: 'seconds'
-      }
+      peer
     ),
     raftPeerRoundTrip: histogram(
       'streambus_raft_peer_rtt_seconds',
       "Round-trip time of the active controller's heartbeats.",
-      {
-        ...peer,
-        unit: 'seconds',
-        buckets: 'diskSeconds'
-      }
+      { ...peer, buckets: 'diskSeconds' }
     ),
     raftHeartbeatFailures: counter(
       'streambus_raft_heartbeat_failures_total',

@@ -4,7 +4,6 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 export const produceMetrics = {
   ...ownedBy('partitions', {
     produceBatchBytes: histogram('streambus_produce_batch_bytes', 'Size of accepted batches, as received.', {
-      unit: 'bytes',
       buckets: 'sizeBytes'
     }),
     produceBatchRecords: histogram('streambus_produce_batch_records', 'Records per accepted batch.', {
@@ -43,7 +42,7 @@ export const produceMetrics = {
     endToEndLatency: histogram(
       'streambus_end_to_end_latency_seconds',
       "Age of the records sent to consumers: delivery time minus the maximum timestamp of each partition's first batch in a response.",
-      { unit: 'seconds', buckets: 'longSeconds' }
+      { buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('fetchSessions', {

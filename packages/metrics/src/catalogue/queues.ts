@@ -23,12 +23,12 @@ export const queueMetrics = {
     queueOldestAge: gauge(
       'streambus_queue_oldest_job_age_seconds',
       'Age of the oldest unfinished job, counted from the end of its delay; 0 if no job is due.',
-      { ...group, unit: 'seconds' }
+      group
     ),
     queueRetentionHeadroom: gauge(
       'streambus_queue_retention_headroom_seconds',
       'Time until retention may delete an unfinished job, delayed ones included; +Inf if it will not.',
-      { ...topic, unit: 'seconds' }
+      topic
     ),
     queueUnknownPartitions: gauge(
       'streambus_queue_unknown_partitions',

@@ -18,17 +18,18 @@ export const remoteMetrics = {
     remoteUploadLagBytes: gauge(
       'streambus_remote_upload_lag_bytes',
       'Bytes that are due for upload and not committed, in the partitions that this broker leads.',
-      { ...fromLeaders, unit: 'bytes' }
+      fromLeaders
     ),
     remoteUploadLagSeconds: gauge(
       'streambus_remote_upload_lag_seconds',
       'Longest time that data has been due for upload, in the partitions that this broker leads.',
-      { ...fromLeaders, unit: 'seconds' }
+      fromLeaders
     ),
-    remoteSize: gauge('streambus_remote_size_bytes', 'Remote segment bytes of the partitions that this broker leads.', {
-      ...fromLeaders,
-      unit: 'bytes'
-    }),
+    remoteSize: gauge(
+      'streambus_remote_size_bytes',
+      'Remote segment bytes of the partitions that this broker leads.',
+      fromLeaders
+    ),
     remoteSegments: gauge(
       'streambus_remote_segments',
       'Remote segments of the partitions that this broker leads.',
@@ -41,19 +42,20 @@ export const remoteMetrics = {
     )
   }),
   ...ownedBy('remoteState', {
-    remoteCacheSize: gauge('streambus_remote_cache_size_bytes', 'Memory used by the cache of remote segments.', {
-      ...backend,
-      unit: 'bytes'
-    }),
+    remoteCacheSize: gauge(
+      'streambus_remote_cache_size_bytes',
+      'Memory used by the cache of remote segments.',
+      backend
+    ),
     backupLastCut: gauge(
       'streambus_backup_last_cut_timestamp_seconds',
       'Time of the last restorable cut; 0 if there is none. Absent while the continuous backup is off.',
-      { ...backend, unit: 'seconds', scope: 'cluster' }
+      { ...backend, scope: 'cluster' }
     ),
     backupInterval: gauge(
       'streambus_backup_interval_seconds',
       'The setting remote.backup.interval.ms. Absent while the continuous backup is off.',
-      { ...backend, unit: 'seconds', scope: 'cluster' }
+      { ...backend, scope: 'cluster' }
     )
   }),
   ...ownedBy('remote', {
@@ -64,17 +66,15 @@ export const remoteMetrics = {
     ),
     remoteRequestDuration: histogram('streambus_remote_request_seconds', 'Duration of object store requests.', {
       labels: ['operation'],
-      unit: 'seconds',
       buckets: 'requestSeconds'
     }),
     remoteRequestBytes: counter('streambus_remote_request_bytes_total', 'Payload of object store requests.', {
-      labels: ['operation'],
-      unit: 'bytes'
+      labels: ['operation']
     }),
     remoteUploadedBytes: counter(
       'streambus_remote_uploaded_bytes_total',
       'Bytes uploaded and committed, by kind: segment (counted by the leader) or cut (by the active controller).',
-      { labels: ['kind'], unit: 'bytes' }
+      { labels: ['kind'] }
     ),
     remoteFailures: counter(
       'streambus_remote_failures_total',
@@ -96,14 +96,11 @@ export const remoteMetrics = {
       'Unreferenced objects that this broker deleted as the active controller.',
       backend
     ),
-    remoteCollectedBytes: counter('streambus_remote_collected_bytes_total', 'Size of the collected objects.', {
-      ...backend,
-      unit: 'bytes'
-    }),
+    remoteCollectedBytes: counter('streambus_remote_collected_bytes_total', 'Size of the collected objects.', backend),
     backupCutDuration: histogram(
       'streambus_backup_cut_seconds',
       'Duration of the cuts that this broker completed as the active controller.',
-      { ...backend, unit: 'seconds', buckets: 'longSeconds' }
+      { ...backend, buckets: 'longSeconds' }
     )
   })
 }

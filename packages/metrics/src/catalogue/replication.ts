@@ -37,7 +37,7 @@ export const replicationMetrics = {
     leaderElectionDuration: histogram(
       'streambus_leader_election_seconds',
       'Failover time of a partition: from the last contact with the old leader until the election of the new one.',
-      { unit: 'seconds', buckets: 'longSeconds' }
+      { buckets: 'longSeconds' }
     )
   }),
   ...ownedBy('replication', {
@@ -61,7 +61,7 @@ export const replicationMetrics = {
     replicaMaxLagSeconds: gauge(
       'streambus_replica_max_lag_seconds',
       'Longest time for which each follower (peer) has been behind, over the partitions led by this broker.',
-      { ...peer, unit: 'seconds' }
+      peer
     ),
     replicaFetchFailures: counter(
       'streambus_replica_fetch_failures_total',
@@ -77,17 +77,14 @@ export const replicationMetrics = {
       'streambus_log_truncations_total',
       "Times that a follower truncated a log that had diverged from the leader's."
     ),
-    scrubBytes: counter('streambus_scrub_bytes_total', 'Bytes of replicated logs that the scrubber has verified.', {
-      unit: 'bytes'
-    }),
+    scrubBytes: counter('streambus_scrub_bytes_total', 'Bytes of replicated logs that the scrubber has verified.'),
     scrubProgress: gauge(
       'streambus_scrub_progress_ratio',
       "Completed fraction of the scrubber's current pass, 0 to 1."
     ),
     scrubOverdue: gauge(
       'streambus_scrub_overdue_seconds',
-      "Time by which the scrubber's current pass has exceeded log.scrub.interval.ms.",
-      { unit: 'seconds' }
+      "Time by which the scrubber's current pass has exceeded log.scrub.interval.ms."
     ),
     reassigningPartitions: gauge(
       'streambus_reassigning_partitions',

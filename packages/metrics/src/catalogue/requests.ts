@@ -1,24 +1,23 @@
 // Defines the metrics of requests: duration, phases, errors, sizes, SLOs and delayed requests.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-const seconds = { unit: 'seconds' } as const
 const perApi = { labels: ['api'] } as const
 
 export const requestMetrics = ownedBy('requests', {
   requestDuration: histogram(
     'streambus_request_duration_seconds',
     'Time from reading a request until its response is ready, including long polls and rebalance waits. Fetch is split into FetchConsumer and FetchFollower.',
-    { ...seconds, ...perApi, buckets: 'requestSeconds' }
+    { ...perApi, buckets: 'requestSeconds' }
   ),
   requestPhase: histogram(
     'streambus_request_phase_seconds',
     'Time per request phase for Produce, Fetch and OffsetCommit; all other APIs share api="other".',
-    { ...seconds, labels: ['api', 'phase'], buckets: 'requestSeconds' }
+    { labels: ['api', 'phase'], buckets: 'requestSeconds' }
   ),
   requestPhaseTime: counter(
     'streambus_request_phase_time_seconds_total',
     'Request time by phase: queue (behind an earlier request on the connection), local (processing), commit (fsync and replication), remote (long poll or rebalance), response_queue (behind earlier responses), send (writing to the socket).',
-    { ...seconds, labels: ['api', 'phase'] }
+    { labels: ['api', 'phase'] }
   ),
   requestsInFlight: gauge(
     'streambus_requests_in_flight',
@@ -44,12 +43,10 @@ export const requestMetrics = ownedBy('requests', {
     labels: ['api', 'version']
   }),
   requestSize: histogram('streambus_request_size_bytes', 'Size of requests, excluding the length prefix.', {
-    unit: 'bytes',
     ...perApi,
     buckets: 'sizeBytes'
   }),
   responseSize: histogram('streambus_response_size_bytes', 'Size of responses, including the length prefix.', {
-    unit: 'bytes',
     ...perApi,
     buckets: 'sizeBytes'
   }),
@@ -94,7 +91,6 @@ export const waitMetrics = ownedBy('waits', {
     { labels: ['operation', 'result'] }
   ),
   purgatoryWait: histogram('streambus_purgatory_wait_seconds', 'Time that delayed requests waited.', {
-    unit: 'seconds',
     ...operation,
     buckets: 'requestSeconds'
   })

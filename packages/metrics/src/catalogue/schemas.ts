@@ -22,7 +22,6 @@ export const schemaMetrics = ownedBy('schemas', {
   ),
   schemaRequestDuration: histogram('streambus_schema_request_seconds', 'Duration of requests to the schema registry.', {
     ...request,
-    unit: 'seconds',
     buckets: 'requestSeconds'
   }),
   schemaCompatibilityChecks: counter(

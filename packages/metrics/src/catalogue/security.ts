@@ -2,7 +2,7 @@
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 const cluster = { scope: 'cluster' } as const
-const request = { unit: 'seconds', buckets: 'requestSeconds' } as const
+const request = { buckets: 'requestSeconds' } as const
 
 export const securityMetrics = {
   ...ownedBy('authentication', {
@@ -68,7 +68,7 @@ export const tlsMetrics = ownedBy('tls', {
   tlsCertificateExpiry: gauge(
     'streambus_tls_certificate_expiry_timestamp_seconds',
     'Unix time of the earliest certificate expiry on a listener: in the broker\'s chain (role="server") or among the trusted CAs (role="truststore").',
-    { unit: 'seconds', labels: ['listener', 'role'] }
+    { labels: ['listener', 'role'] }
   )
 })
 
@@ -94,7 +94,6 @@ export const accessMetrics = {
       labels: ['quota']
     }),
     quotaThrottle: histogram('streambus_quota_throttle_seconds', 'Throttle time imposed by a quota.', {
-      unit: 'seconds',
       labels: ['quota'],
       buckets: 'longSeconds'
     })
@@ -112,7 +111,7 @@ export const accessMetrics = {
     auditLastEvent: gauge(
       'streambus_audit_last_event_timestamp_seconds',
       'Unix time of the last audit event written; 0 before the first.',
-      { ...sink, unit: 'seconds' }
+      sink
     )
   })
 }

@@ -1,9 +1,7 @@
 // Defines the metrics of partition logs, log directories, the retention clock and compaction.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-const seconds = { unit: 'seconds' } as const
-const bytes = { unit: 'bytes' } as const
-const disk = { ...seconds, buckets: 'diskSeconds' } as const
+const disk = { buckets: 'diskSeconds' } as const
 
 export const storageMetrics = {
   ...ownedBy('log', {
@@ -21,12 +19,11 @@ export const storageMetrics = {
     ),
     logReadBytes: counter(
       'streambus_log_read_bytes_total',
-      'Bytes read from logs, for consumers, followers and the broker itself.',
-      bytes
+      'Bytes read from logs, for consumers, followers and the broker itself.'
     ),
     segmentRolls: counter('streambus_segment_rolls_total', 'Segments rolled.'),
     segmentsDeleted: counter('streambus_segments_deleted_total', 'Segments deleted by retention or DeleteRecords.'),
-    deletedBytes: counter('streambus_deleted_bytes_total', 'Bytes of deleted segments.', bytes),
+    deletedBytes: counter('streambus_deleted_bytes_total', 'Bytes of deleted segments.'),
     indexRebuilds: counter(
       'streambus_index_rebuilds_total',
       'Indexes rebuilt because a file was missing (missing) or did not match its segment (wrong).',
@@ -36,17 +33,12 @@ export const storageMetrics = {
     recoveryDuration: histogram(
       'streambus_log_recovery_seconds',
       'Time to open one log, including recovery after an unclean shutdown.',
-      { ...seconds, labels: ['log_dir'], buckets: 'longSeconds' }
+      { labels: ['log_dir'], buckets: 'longSeconds' }
     ),
-    recoveryScannedBytes: counter(
-      'streambus_log_recovery_scanned_bytes_total',
-      'Bytes scanned by log recovery.',
-      bytes
-    ),
+    recoveryScannedBytes: counter('streambus_log_recovery_scanned_bytes_total', 'Bytes scanned by log recovery.'),
     recoveryCutBytes: counter(
       'streambus_log_recovery_truncated_bytes_total',
-      'Bytes of torn writes that log recovery truncated.',
-      bytes
+      'Bytes of torn writes that log recovery truncated.'
     ),
     recoveryTailsKept: counter(
       'streambus_log_recovery_tails_kept_total',
@@ -69,8 +61,7 @@ export const storageMetrics = {
     ),
     unflushedOldest: gauge(
       'streambus_log_unflushed_oldest_seconds',
-      'Age of the oldest record that is not yet fsynced.',
-      seconds
+      'Age of the oldest record that is not yet fsynced.'
     ),
     openSegmentFiles: gauge('streambus_open_segment_files', 'Open segment files.')
   }),
@@ -92,7 +83,6 @@ export const storageMetrics = {
 }
 
 const directory = { labels: ['log_dir'] } as const
-const directoryBytes = { ...directory, unit: 'bytes' } as const
 
 export const logDirectoryMetrics = {
   ...ownedBy('broker', {
@@ -101,16 +91,16 @@ export const logDirectoryMetrics = {
       'Segments that log recovery still has to check after an unclean shutdown; 0 at other times.',
       directory
     ),
-    logDirectoryTotal: gauge('streambus_log_dir_total_bytes', "Size of a log directory's file system.", directoryBytes),
+    logDirectoryTotal: gauge('streambus_log_dir_total_bytes', "Size of a log directory's file system.", directory),
     logDirectoryFree: gauge(
       'streambus_log_dir_free_bytes',
       "Bytes available to the broker on a log directory's file system.",
-      directoryBytes
+      directory
     ),
     logDirectoryUsed: gauge(
       'streambus_log_dir_used_bytes',
       'Bytes of segments, indexes and the metadata log in a log directory.',
-      directoryBytes
+      directory
     ),
     logDirectoryInodes: gauge(
       'streambus_log_dir_total_inodes',
@@ -133,7 +123,7 @@ export const logDirectoryMetrics = {
     logDirectorySyncRunning: gauge(
       'streambus_log_dir_sync_running_seconds',
       'Age of the oldest fsync in flight; sampled once a second.',
-      { ...directory, unit: 'seconds' }
+      directory
     ),
     logDirectorySpaceLow: gauge(
       'streambus_log_dir_space_low',
@@ -154,19 +144,16 @@ export const logDirectoryMetrics = {
     ),
     retentionClockBehind: gauge(
       'streambus_retention_clock_behind_seconds',
-      'How far the retention clock is behind the wall clock, because a forward step is not trusted yet or because of clock skew between brokers.',
-      { unit: 'seconds' }
+      'How far the retention clock is behind the wall clock, because a forward step is not trusted yet or because of clock skew between brokers.'
     )
   })
 }
 
 export const compactionMetrics = ownedBy('cleaner', {
   compactionDuration: histogram('streambus_compaction_seconds', 'Duration of one compaction round of one log.', {
-    ...seconds,
     buckets: 'longSeconds'
   }),
   compactionBytes: counter('streambus_compaction_bytes_total', 'Bytes read, written and reclaimed by compaction.', {
-    ...bytes,
     labels: ['stage']
   }),
   compactionRecordsRemoved: counter(
@@ -185,18 +172,16 @@ export const compactionMetrics = ownedBy('cleaner', {
   ),
   compactionBacklog: gauge(
     'streambus_compaction_backlog_bytes',
-    'Dirty bytes in logs that are due for compaction; updated between rounds.',
-    bytes
+    'Dirty bytes in logs that are due for compaction; updated between rounds.'
   ),
   compactionPurgeHeld: gauge(
     'streambus_compaction_purge_held_seconds',
     'Longest time for which each follower (peer) has kept compaction from removing tombstones and transaction markers, over the compacted partitions led by this broker.',
-    { ...seconds, labels: ['peer'], whenEmpty: [''] }
+    { labels: ['peer'], whenEmpty: [''] }
   ),
   compactionInProgress: gauge('streambus_compaction_in_progress', '1 while a log is being compacted.'),
   compactionLastSuccess: gauge(
     'streambus_compaction_last_success_timestamp_seconds',
-    "Unix time of the last successful compaction round; the broker's start time before the first.",
-    seconds
+    "Unix time of the last successful compaction round; the broker's start time before the first."
   )
 })

@@ -4,7 +4,6 @@ import { counter, gauge, ownedBy } from '../definition.ts'
 // By topic (class T) and by partition (class P). `__other__` keeps sums correct beyond the limits.
 
 const topic = { labels: ['topic'], cardinality: 'T' } as const
-const topicBytes = { ...topic, unit: 'bytes' } as const
 const partition = { labels: ['topic', 'partition'], cardinality: 'P' } as const
 const fromMetadata = { ...partition, scope: 'cluster' } as const
 const fromLeader = { ...partition, scope: 'owner' } as const
@@ -41,7 +40,7 @@ export const topicMetrics = {
     topicSize: gauge(
       'streambus_topic_size_bytes',
       "Size of a topic's replicas on this broker, leaders and followers.",
-      topicBytes
+      topic
     ),
     topicReplicationFactor: gauge(
       'streambus_topic_replication_factor',
@@ -54,7 +53,7 @@ export const topicMetrics = {
     topicLastAppend: gauge(
       'streambus_topic_last_append_timestamp_seconds',
       'Unix time at which this broker last accepted a batch for a topic from a producer; 0 if it has not since its startup.',
-      { ...topic, unit: 'seconds' }
+      topic
     ),
     partitionStartOffset: gauge(
       'streambus_partition_start_offset',
@@ -76,10 +75,7 @@ export const topicMetrics = {
       'Log end offset of the replica on this broker.',
       partition
     ),
-    partitionSize: gauge('streambus_partition_size_bytes', 'Size of the replica on this broker.', {
-      ...partition,
-      unit: 'bytes'
-    }),
+    partitionSize: gauge('streambus_partition_size_bytes', 'Size of the replica on this broker.', partition),
     partitionSegments: gauge('streambus_partition_segments', 'Log segments of the replica on this broker.', partition),
     partitionLeaderEpoch: gauge('streambus_partition_leader_epoch', 'Leader epoch of a partition.', fromMetadata),
     partitionIsLeader: gauge('streambus_partition_is_leader', "1 on the partition's leader, 0 elsewhere.", fromLeader),

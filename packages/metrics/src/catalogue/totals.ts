@@ -6,15 +6,13 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 // Six gauges end in `_total` against every convention: broker.ts defines equivalents without the suffix.
 
 const seed = { stability: 'seed' } as const
-const seconds = { stability: 'seed', unit: 'seconds' } as const
-const bytes = { stability: 'seed', unit: 'bytes' } as const
 const cluster = { stability: 'seed', scope: 'cluster' } as const
 const owner = { stability: 'seed', scope: 'owner' } as const
-const latency = { stability: 'seed', unit: 'seconds', buckets: 'seedSeconds' } as const
+const latency = { stability: 'seed', buckets: 'seedSeconds' } as const
 
 export const totalMetrics = {
   ...ownedBy('broker', {
-    brokerUptime: gauge('streambus_broker_uptime_seconds', "Seconds since the broker's startup began.", seconds),
+    brokerUptime: gauge('streambus_broker_uptime_seconds', "Seconds since the broker's startup began.", seed),
     brokerStatus: gauge('streambus_broker_status', 'Broker status: 0 stopped, 1 starting, 2 running, 3 stopping.', seed)
   }),
   ...ownedBy('connections', {
@@ -139,12 +137,12 @@ export const totalMetrics = {
     storageUsed: gauge(
       'streambus_storage_used_bytes',
       'Bytes of segments, indexes and the metadata log on this broker.',
-      bytes
+      seed
     ),
     storageAvailable: gauge(
       'streambus_storage_available_bytes',
       'Disk space available to the broker. A file system that several log directories share counts once.',
-      bytes
+      seed
     ),
     segmentsTotal: gauge(
       'streambus_segments_total',

@@ -19,7 +19,7 @@ export const transactionMetrics = ownedBy('transactions', {
   transactionOldestOpen: gauge(
     'streambus_transaction_oldest_open_seconds',
     'Age of the oldest open transaction; 0 if there is none.',
-    { ...owner, unit: 'seconds' }
+    owner
   ),
   transactionsHanging: gauge(
     'streambus_transactions_hanging',
@@ -39,7 +39,7 @@ export const transactionMetrics = ownedBy('transactions', {
   transactionPhase: histogram(
     'streambus_transaction_phase_seconds',
     'Time to complete a transaction, by phase: until the decision is durable (prepare), and until all markers are written (markers).',
-    { ...owner, labels: ['phase'], whenEmpty: ['prepare'], unit: 'seconds', buckets: 'requestSeconds' }
+    { ...owner, labels: ['phase'], whenEmpty: ['prepare'], buckets: 'requestSeconds' }
   ),
   transactionVerificationFailures: counter(
     'streambus_transaction_verification_failures_total',
