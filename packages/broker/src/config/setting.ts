@@ -178,6 +178,21 @@ export function optional<T>(base: Setting<T>): Setting<T | null> {
   return { ...base, default: null, format: value => (value === null ? null : base.format(value)) }
 }
 
+/** Marks all of `settings` as dynamic: they may be changed while the broker runs. */
+export function dynamicSettings<Table extends object>(settings: Table): Table {
+  const entries = Object.entries(settings).map(([name, each]) => [name, { ...each, dynamic: 'cluster' }])
+  return Object.fromEntries(entries) as Table
+}
+
+/** A broker setting that limits the value which a group may give to `groupSetting`. */
+export function bound(
+  side: 'Lower' | 'Upper',
+  groupSetting: string,
+  range: Omit<NumberOptions, 'doc'>
+): Setting<number> {
+  return int({ ...range, doc: `${side} bound for a group's ${groupSetting}.` })
+}
+
 /** Items without the spaces around them; empty ones are dropped. */
 export function splitList(text: string): string[] {
   return text

@@ -1,62 +1,53 @@
 // Definitions of the settings for slow, stuck and full disks, the scrubber, and for the clock that retention uses.
-import { int, long } from '../setting.ts'
+import { dynamicSettings, int, long } from '../setting.ts'
 
 const GIB = 1024 * 1024 * 1024
 const INT_MAX = 2 ** 31 - 1
-const dynamic = 'cluster'
 
 /** Kafka has none of these settings. */
-export const DISK_SETTINGS = {
+export const DISK_SETTINGS = dynamicSettings({
   'log.dir.stall.warn.ms': int({
     default: 5_000,
     min: 0,
-    dynamic,
     doc: 'When an fsync takes longer than this, the broker logs a warning and defers background writes to that log directory. 0: disabled.'
   }),
   'log.dir.stall.refuse.ms': int({
     default: 30_000,
     min: 0,
-    dynamic,
     doc: 'While an fsync has been pending for longer than this, the broker rejects produce requests for that log directory and reports itself unhealthy. 0: disabled.'
   }),
   'log.dir.stall.exit.ms': int({
     default: 60_000,
     min: 0,
-    dynamic,
     doc: 'When an fsync takes longer than this, the broker exits with code 74. 0: disabled.'
   }),
   'log.dir.free.warn.bytes': long({
     default: 5 * GIB,
     min: 0,
-    dynamic,
     doc: 'The broker warns when a log directory has less free space than this, or than 15 % of its disk if that is less. 0: disabled.'
   }),
   'log.dir.free.refuse.bytes': long({
     default: GIB,
     min: 0,
-    dynamic,
     doc: 'The broker rejects produce requests when a log directory has less free space than this, or than 5 % of its disk if that is less. 0: only when the disk is full.'
   }),
   'log.scrub.interval.ms': long({
     default: 86_400_000,
     min: 1_000,
-    dynamic,
     doc: 'The time in which the scrubber verifies the checksums of all replicated logs on a broker once. It reads at least 1 MB/s, and uses at most 10 % of the event loop, so a pass over a slow disk can take longer.'
   }),
   'log.retention.clock.jump.ms': long({
     default: 600_000,
     min: 1_000,
     max: INT_MAX,
-    dynamic,
     doc: 'Retention initially ignores a forward jump of the wall clock that is larger than this.'
   }),
   'log.retention.clock.patience.ms': long({
     default: 3_600_000,
     min: 0,
-    dynamic,
     doc: 'How long a forward jump of the wall clock must persist before retention uses the new time. 0: no delay.'
   })
-} as const
+})
 
 export interface DiskLimits {
   /** The fsync durations at which the broker warns, rejects writes and exits. 0 disables a step. */

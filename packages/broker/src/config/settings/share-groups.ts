@@ -1,24 +1,13 @@
 // Definitions of the broker settings for share groups and their dead-letter topics.
-import { boolean, int, type Setting, string } from '../setting.ts'
+import { boolean, bound, dynamicSettings, int, string } from '../setting.ts'
 
 const HOUR_MS = 3_600_000
 
-interface Range {
-  readonly default: number
-  readonly min: number
-  readonly max?: number
-}
-
-function bound(side: 'Lower' | 'Upper', groupSetting: string, range: Range): Setting<number> {
-  return int({ ...range, dynamic: 'cluster', doc: `${side} bound for a group's ${groupSetting}.` })
-}
-
 /** Kafka's names, defaults and ranges, and two limits on what a partition leader keeps in memory. */
-export const SHARE_GROUP_SETTINGS = {
+export const SHARE_GROUP_SETTINGS = dynamicSettings({
   'group.share.session.timeout.ms': int({
     default: 45_000,
     min: 1,
-    dynamic: 'cluster',
     doc: 'A member of a share group that sends no heartbeat for this long is removed from the group.'
   }),
   'group.share.min.session.timeout.ms': bound('Lower', 'share.session.timeout.ms', { default: 45_000, min: 1 }),
@@ -26,7 +15,6 @@ export const SHARE_GROUP_SETTINGS = {
   'group.share.heartbeat.interval.ms': int({
     default: 5_000,
     min: 1,
-    dynamic: 'cluster',
     doc: 'Heartbeat interval in a share group. Must be shorter than the session timeout.'
   }),
   'group.share.min.heartbeat.interval.ms': bound('Lower', 'share.heartbeat.interval.ms', { default: 5_000, min: 1 }),
@@ -35,7 +23,6 @@ export const SHARE_GROUP_SETTINGS = {
     default: 30_000,
     min: 1_000,
     max: HOUR_MS,
-    dynamic: 'cluster',
     doc: 'How long a member may hold a record without acknowledging it or renewing the lock. Then it is redelivered.'
   }),
   'group.share.min.record.lock.duration.ms': bound('Lower', 'share.record.lock.duration.ms', {
@@ -52,7 +39,6 @@ export const SHARE_GROUP_SETTINGS = {
     default: 5,
     min: 2,
     max: 10,
-    dynamic: 'cluster',
     doc: "Maximum delivery attempts of a record. After the last, it goes to the group's dead-letter topic, or is skipped if there is none."
   }),
   'group.share.min.delivery.count.limit': bound('Lower', 'share.delivery.count.limit', { default: 2, min: 2, max: 5 }),
@@ -65,7 +51,6 @@ export const SHARE_GROUP_SETTINGS = {
     default: 2_000,
     min: 100,
     max: 10_000,
-    dynamic: 'cluster',
     doc: 'Maximum number of records of one partition that the members of a share group hold at once.'
   }),
   'group.share.min.partition.max.record.locks': bound('Lower', 'share.partition.max.record.locks', {
@@ -81,38 +66,32 @@ export const SHARE_GROUP_SETTINGS = {
   'group.share.partition.max.waiting.records': int({
     default: 2_000_000,
     min: 1,
-    dynamic: 'cluster',
     doc: 'Maximum number of records per share group and partition that wait for a delay or a retry. At the limit, later records stay in the log until some are delivered.'
   }),
   'group.share.partition.max.blocked.records': int({
     default: 100_000,
     min: 1,
-    dynamic: 'cluster',
     doc: 'Maximum number of records per share group and partition that wait for an earlier record of their key. At the limit, later records stay in the log until some are delivered.'
   }),
   'group.share.max.size': int({
     default: 200,
     min: 1,
     max: 1_000,
-    dynamic: 'cluster',
     doc: 'Maximum number of members in a share group.'
   }),
   'group.share.max.share.sessions': int({
     default: 2_000,
     min: 1,
-    dynamic: 'cluster',
     doc: 'Maximum number of share sessions on a broker. A member has one with each broker that it fetches from.'
   }),
   'errors.deadletterqueue.topic.name.prefix': string({
     default: 'dlq.',
     pattern: /^[\w.-]*$/,
     allowed: 'letters, digits, ".", "_" and "-"',
-    dynamic: 'cluster',
     doc: 'Required prefix of the name of a dead-letter topic. Empty: any name.'
   }),
   'errors.deadletterqueue.auto.create.topics.enable': boolean({
     default: false,
-    dynamic: 'cluster',
     doc: "Whether the broker creates a share group's dead-letter topic if it does not exist."
   })
-} as const
+})
