@@ -1,7 +1,7 @@
 // Describes the changes in a request, and which were rejected, for the audit log. Never includes secrets.
 
-import type { AclRule } from '@streambus/admin/acl'
 import {
+  type AclRule,
   OPERATION_CODES,
   PATTERN_CODES,
   PERMISSION_CODES,
@@ -11,48 +11,36 @@ import {
   wordOf
 } from '@streambus/admin/acl'
 import {
-  type AddRaftVoterRequest,
   type AlterClientQuotasRequest,
-  type AlterClientQuotasResponse,
-  type AlterConfigsRequest,
   type AlterConfigsResponse,
-  type AlterPartitionReassignmentsRequest,
-  type AlterPartitionReassignmentsResponse,
-  type AlterReplicaLogDirsRequest,
-  type AlterReplicaLogDirsResponse,
-  type AlterShareGroupOffsetsRequest,
-  type AlterShareGroupOffsetsResponse,
-  type AlterUserScramCredentialsRequest,
-  type AlterUserScramCredentialsResponse,
+  type ApiSchema,
+  addRaftVoterApi,
+  alterClientQuotasApi,
+  alterConfigsApi,
+  alterPartitionReassignmentsApi,
+  alterReplicaLogDirsApi,
+  alterShareGroupOffsetsApi,
+  alterUserScramCredentialsApi,
   type CreateAclsRequest,
-  type CreateAclsResponse,
-  type CreatePartitionsRequest,
-  type CreatePartitionsResponse,
-  type CreateTopicsRequest,
-  type CreateTopicsResponse,
+  createAclsApi,
+  createPartitionsApi,
+  createTopicsApi,
   type DeleteAclsRequest,
-  type DeleteAclsResponse,
-  type DeleteGroupsRequest,
-  type DeleteGroupsResponse,
-  type DeleteRecordsRequest,
-  type DeleteRecordsResponse,
-  type DeleteShareGroupOffsetsRequest,
-  type DeleteShareGroupOffsetsResponse,
-  type DeleteTopicsRequest,
-  type DeleteTopicsResponse,
-  type ElectLeadersRequest,
-  type ElectLeadersResponse,
-  type ExportMetadataRequest,
+  deleteAclsApi,
+  deleteGroupsApi,
+  deleteRecordsApi,
+  deleteShareGroupOffsetsApi,
+  deleteTopicsApi,
+  electLeadersApi,
   errorByCode,
-  type HoldCommitsRequest,
-  type IncrementalAlterConfigsRequest,
-  type OffsetDeleteRequest,
-  type OffsetDeleteResponse,
-  type RemoveRaftVoterRequest,
-  type UnregisterBrokerRequest,
-  type UpdateFeaturesRequest,
-  type WriteTxnMarkersRequest,
-  type WriteTxnMarkersResponse,
+  exportMetadataApi,
+  holdCommitsApi,
+  incrementalAlterConfigsApi,
+  offsetDeleteApi,
+  removeRaftVoterApi,
+  unregisterBrokerApi,
+  updateFeaturesApi,
+  writeTxnMarkersApi,
   ZERO_UUID
 } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
@@ -79,16 +67,14 @@ export interface ChangeDescriber {
   results(response: object): Iterable<string>
 }
 
-function describer<Request extends object, Response extends object = object>(
+/** Creates an entry of `AUDITED_APIS`. */
+function audited<Request extends object, Response extends object>(
+  api: ApiSchema<Request, Response>,
   requested: (request: Request, context: ChangeContext) => Iterable<RequestedChange>,
-  errorCodes: (response: Response) => Iterable<ChangeResult> = () => [],
+  errorCodes: (response: NoInfer<Response>) => Iterable<ChangeResult> = () => [],
   results: (response: Response) => Iterable<string> = () => []
-): ChangeDescriber {
-  return {
-    requested: (request, context) => requested(request as Request, context),
-    errorCodes: response => errorCodes(response as Response),
-    results: response => results(response as Response)
-  }
+): [string, ChangeDescriber] {
+  return [api.name, { requested, errorCodes, results }]
 }
 
 interface PartitionError {
@@ -118,13 +104,7 @@ interface ConfigChange {
   readonly configOperation?: number
 }
 
-function configResourceText({
-  resourceType,
-  resourceName
-}: {
-  readonly resourceType: number
-  readonly resourceName: string
-}): string {
+function configResourceText({ resourceType, resourceName }: { resourceType: number; resourceName: string }): string {
   const type = CONFIG_RESOURCE_TYPES.get(resourceType) ?? `resource of type ${resourceType}`
   return resourceName === '' ? `every ${type}` : `${type} ${resourceName}`
 }
@@ -165,260 +145,228 @@ function filterText({ principalFilter, resourceNameFilter }: DeleteAclsRequest['
   return `ACLs of ${principalFilter ?? 'all principals'} for ${resource}`
 }
 
-const createAcls = describer<CreateAclsRequest, CreateAclsResponse>(
-  function* ({ creations }) {
-    for (const [i, { resourcePatternType: patternType, ...codes }] of creations.entries()) {
-      yield [i, `added: ${describeAcl({ ...codes, patternType })}`]
-    }
-  },
-  ({ results }) => results.map(({ errorCode }, i) => [i, errorCode])
-)
-
-const deleteAcls = describer<DeleteAclsRequest, DeleteAclsResponse>(
-  function* ({ filters }) {
-    for (const [i, filter] of filters.entries()) yield [i, `deleted: ${filterText(filter)}`]
-  },
-  ({ filterResults }) => filterResults.map(({ errorCode }, i) => [i, errorCode]),
-  function* ({ filterResults }) {
-    for (const { matchingAcls } of filterResults) for (const rule of matchingAcls) yield `deleted: ${describeAcl(rule)}`
-  }
-)
-
-const alterUsers = describer<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
-  function* ({ deletions, upsertions }, { image }) {
-    const nameOf = (code: number): string => SCRAM_CODES.get(code) ?? `mechanism ${code}`
-    const deleted = new Map<string, number>()
-    for (const { name, mechanism } of deletions) {
-      const count = (deleted.get(name) ?? 0) + 1
-      deleted.set(name, count)
-      const isLast = count >= image.scramUsers.mechanismsOf(name).length
-      yield [name, `user ${name}: ${isLast ? '' : `password for ${nameOf(mechanism)} `}deleted`]
-    }
-    for (const { name, mechanism } of upsertions) {
-      const known: readonly string[] = image.scramUsers.mechanismsOf(name)
-      const password = `password for ${nameOf(mechanism)}`
-      const change = known.includes(nameOf(mechanism)) ? `${password} changed` : `${password} added`
-      yield [name, `user ${name}: ${known.length === 0 ? `added, with a ${password}` : change}`]
-    }
-  },
-  ({ results }) => results.map(({ user, errorCode }) => [user, errorCode])
-)
-
-const alterQuotas = describer<AlterClientQuotasRequest, AlterClientQuotasResponse>(
-  function* ({ entries }) {
-    for (const [i, { entity, ops }] of entries.entries()) {
-      const quotas = ops.map(({ key, value, remove }) => (remove ? `${key} deleted` : `${key}=${value}`))
-      yield [i, `${entityText(entity)}: ${quotas.join(', ')}`]
-    }
-  },
-  ({ entries }) => entries.map(({ errorCode }, i) => [i, errorCode])
-)
-
-const incrementalAlterConfigs = describer<IncrementalAlterConfigsRequest, AlterConfigsResponse>(function* (
-  { resources },
-  context
-) {
-  for (const { configs, ...owner } of resources) {
-    for (const config of configs)
-      yield [configResourceText(owner), `${configResourceText(owner)}: ${configText(config, context)}`]
-  }
-}, configResults)
-
-const alterConfigs = describer<AlterConfigsRequest, AlterConfigsResponse>(function* ({ resources }, context) {
-  for (const { configs, ...owner } of resources) {
-    yield [configResourceText(owner), `${configResourceText(owner)}: all configuration overrides replaced`]
-    for (const config of configs)
-      yield [configResourceText(owner), `${configResourceText(owner)}: ${configText(config, context)}`]
-  }
-}, configResults)
-
-const createTopics = describer<CreateTopicsRequest, CreateTopicsResponse>(
-  function* ({ topics }, context) {
-    for (const { name, numPartitions, assignments, configs } of topics) {
-      const count = assignments.length > 0 ? assignments.length : numPartitions
-      const size = count > 0 ? ` with ${count} ${count === 1 ? 'partition' : 'partitions'}` : ''
-      yield [name, `topic ${name}: created${size}`]
-      for (const config of configs) yield [name, `topic ${name}: ${configText(config, context)}`]
-    }
-  },
-  ({ topics }) => topics.map(({ name, errorCode }) => [name, errorCode])
-)
-
-const deleteTopics = describer<DeleteTopicsRequest, DeleteTopicsResponse>(
-  function* ({ topics, topicNames }, { image }) {
-    for (const name of topicNames) yield [name, `topic ${name}: deleted`]
-    for (const { name, topicId } of topics) {
-      const known = name ?? image.topicById(topicId)?.name ?? `with the id ${topicId}`
-      yield [name ?? topicId, `topic ${known}: deleted`]
-    }
-  },
-  ({ responses }) =>
-    responses.flatMap(({ name, topicId, errorCode }): ChangeResult[] => [
-      [name ?? '', errorCode],
-      [topicId === ZERO_UUID ? '' : topicId, errorCode]
-    ])
-)
-
-const createPartitions = describer<CreatePartitionsRequest, CreatePartitionsResponse>(
-  ({ topics }) => topics.map(({ name, count }) => [name, `topic ${name}: ${count} partitions`]),
-  ({ results }) => results.map(({ name, errorCode }) => [name, errorCode])
-)
-
-const deleteRecords = describer<DeleteRecordsRequest, DeleteRecordsResponse>(
-  function* ({ topics }) {
-    for (const { name, partitions } of topics) {
-      for (const { partitionIndex, offset } of partitions) {
-        const partitionName = `${name}-${partitionIndex}`
-        yield [
-          partitionName,
-          `${partitionName}: ${offset < 0 ? 'all records' : `records before offset ${offset}`} deleted`
-        ]
-      }
-    }
-  },
-  ({ topics }) => partitionResults(topics)
-)
-
-const reassign = describer<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
-  function* ({ topics }) {
-    for (const { name, partitions } of topics) {
-      for (const { partitionIndex, replicas } of partitions) {
-        const partitionName = `${name}-${partitionIndex}`
-        yield [
-          partitionName,
-          `${partitionName}: ${replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`}`
-        ]
-      }
-    }
-  },
-  ({ responses }) => partitionResults(responses)
-)
-
-const moveReplicas = describer<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
-  function* ({ dirs }) {
-    for (const { path, topics } of dirs) {
-      for (const { name, partitions } of topics) {
-        for (const index of partitions) yield [`${name}-${index}`, `${name}-${index}: moved to log directory ${path}`]
-      }
-    }
-  },
-  ({ results }) => partitionResults(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
-)
-
-const electLeaders = describer<ElectLeadersRequest, ElectLeadersResponse>(
-  function* ({ electionType, topicPartitions }) {
-    const election = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
-    if (topicPartitions === null) yield [-1, `every partition: ${election}`]
-    for (const { topic, partitions } of topicPartitions ?? []) {
-      for (const index of partitions) yield [`${topic}-${index}`, `${topic}-${index}: ${election}`]
-    }
-  },
-  function* ({ replicaElectionResults }) {
-    for (const { topic, partitionResult } of replicaElectionResults) {
-      for (const { partitionId, errorCode } of partitionResult) yield [`${topic}-${partitionId}`, errorCode]
-    }
-  }
-)
-
-const writeMarkers = describer<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
-  function* ({ markers }) {
-    for (const { producerId, transactionResult, topics } of markers) {
-      const end = transactionResult ? 'committed' : 'aborted'
-      for (const { name, partitionIndexes } of topics) {
-        for (const index of partitionIndexes) {
-          const partitionName = `${name}-${index}`
-          yield [`${producerId} ${partitionName}`, `${partitionName}: transaction of producer ${producerId} ${end}`]
-        }
-      }
-    }
-  },
-  function* ({ markers }) {
-    for (const { producerId, topics } of markers) {
-      for (const [partitionName, errorCode] of partitionResults(topics))
-        yield [`${producerId} ${partitionName}`, errorCode]
-    }
-  }
-)
-
-const deleteOffsets = describer<OffsetDeleteRequest, OffsetDeleteResponse>(
-  function* ({ groupId, topics }) {
-    for (const { name, partitions } of topics) {
-      for (const { partitionIndex: index } of partitions) {
-        yield [`${name}-${index}`, `group ${groupId}: offset of ${name}-${index} deleted`]
-      }
-    }
-  },
-  ({ topics }) => partitionResults(topics)
-)
-
-const alterShareOffsets = describer<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
-  function* ({ groupId, topics }) {
-    for (const { topicName, partitions } of topics) {
-      for (const { partitionIndex, startOffset } of partitions) {
-        const partitionName = `${topicName}-${partitionIndex}`
-        yield [partitionName, `share group ${groupId}: start offset of ${partitionName} set to ${startOffset}`]
-      }
-    }
-  },
-  ({ responses }) => partitionResults(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
-)
-
-const deleteShareOffsets = describer<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
-  ({ groupId, topics }) =>
-    topics.map(({ topicName }) => [topicName, `share group ${groupId}: offsets of ${topicName} deleted`]),
-  ({ responses }) => responses.map(({ topicName, errorCode }) => [topicName, errorCode])
-)
-
-const deleteGroups = describer<DeleteGroupsRequest, DeleteGroupsResponse>(
-  ({ groupsNames }) => groupsNames.map(name => [name, `group ${name}: deleted`]),
-  ({ results }) => results.map(({ groupId, errorCode }) => [groupId, errorCode])
-)
-
-const updateFeatures = describer<UpdateFeaturesRequest>(({ featureUpdates }) =>
-  featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
-)
-
-const voter = (what: string): ChangeDescriber =>
-  describer<AddRaftVoterRequest | RemoveRaftVoterRequest>(({ voterId }) => [[voterId, `broker ${voterId}: ${what}`]])
-
 /** The audited APIs, by name. Rejected requests are audited too. */
 export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
-  ['CreateTopics', createTopics],
-  ['DeleteTopics', deleteTopics],
-  ['DeleteRecords', deleteRecords],
-  ['CreatePartitions', createPartitions],
-  ['AlterConfigs', alterConfigs],
-  ['IncrementalAlterConfigs', incrementalAlterConfigs],
-  ['CreateAcls', createAcls],
-  ['DeleteAcls', deleteAcls],
-  ['AlterClientQuotas', alterQuotas],
-  ['AlterUserScramCredentials', alterUsers],
-  ['DeleteGroups', deleteGroups],
-  ['OffsetDelete', deleteOffsets],
-  ['AlterShareGroupOffsets', alterShareOffsets],
-  ['DeleteShareGroupOffsets', deleteShareOffsets],
-  ['UpdateFeatures', updateFeatures],
-  ['WriteTxnMarkers', writeMarkers],
-  ['ElectLeaders', electLeaders],
-  ['AlterPartitionReassignments', reassign],
-  ['AlterReplicaLogDirs', moveReplicas],
-  [
-    'UnregisterBroker',
-    describer<UnregisterBrokerRequest>(({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]])
-  ],
-  ['AddRaftVoter', voter('added as a voter')],
-  ['RemoveRaftVoter', voter('removed as a voter')],
+  audited(
+    createAclsApi,
+    function* ({ creations }) {
+      for (const [i, { resourcePatternType: patternType, ...codes }] of creations.entries()) {
+        yield [i, `added: ${describeAcl({ ...codes, patternType })}`]
+      }
+    },
+    ({ results }) => results.map(({ errorCode }, i) => [i, errorCode])
+  ),
+  audited(
+    deleteAclsApi,
+    function* ({ filters }) {
+      for (const [i, filter] of filters.entries()) yield [i, `deleted: ${filterText(filter)}`]
+    },
+    ({ filterResults }) => filterResults.map(({ errorCode }, i) => [i, errorCode]),
+    function* ({ filterResults }) {
+      for (const { matchingAcls } of filterResults)
+        for (const rule of matchingAcls) yield `deleted: ${describeAcl(rule)}`
+    }
+  ),
+  audited(
+    alterUserScramCredentialsApi,
+    function* ({ deletions, upsertions }, { image }) {
+      const nameOf = (code: number): string => SCRAM_CODES.get(code) ?? `mechanism ${code}`
+      const deleted = new Map<string, number>()
+      for (const { name, mechanism } of deletions) {
+        const count = (deleted.get(name) ?? 0) + 1
+        deleted.set(name, count)
+        const isLast = count >= image.scramUsers.mechanismsOf(name).length
+        yield [name, `user ${name}: ${isLast ? '' : `password for ${nameOf(mechanism)} `}deleted`]
+      }
+      for (const { name, mechanism } of upsertions) {
+        const known: readonly string[] = image.scramUsers.mechanismsOf(name)
+        const password = `password for ${nameOf(mechanism)}`
+        const change = known.includes(nameOf(mechanism)) ? `${password} changed` : `${password} added`
+        yield [name, `user ${name}: ${known.length === 0 ? `added, with a ${password}` : change}`]
+      }
+    },
+    ({ results }) => results.map(({ user, errorCode }) => [user, errorCode])
+  ),
+  audited(
+    alterClientQuotasApi,
+    function* ({ entries }) {
+      for (const [i, { entity, ops }] of entries.entries()) {
+        const quotas = ops.map(({ key, value, remove }) => (remove ? `${key} deleted` : `${key}=${value}`))
+        yield [i, `${entityText(entity)}: ${quotas.join(', ')}`]
+      }
+    },
+    ({ entries }) => entries.map(({ errorCode }, i) => [i, errorCode])
+  ),
+  audited(
+    incrementalAlterConfigsApi,
+    function* ({ resources }, context) {
+      for (const { configs, ...resource } of resources) {
+        const name = configResourceText(resource)
+        for (const config of configs) yield [name, `${name}: ${configText(config, context)}`]
+      }
+    },
+    configResults
+  ),
+  audited(
+    alterConfigsApi,
+    function* ({ resources }, context) {
+      for (const { configs, ...resource } of resources) {
+        const name = configResourceText(resource)
+        yield [name, `${name}: all configuration overrides replaced`]
+        for (const config of configs) yield [name, `${name}: ${configText(config, context)}`]
+      }
+    },
+    configResults
+  ),
+  audited(
+    createTopicsApi,
+    function* ({ topics }, context) {
+      for (const { name, numPartitions, assignments, configs } of topics) {
+        const count = assignments.length > 0 ? assignments.length : numPartitions
+        const size = count > 0 ? ` with ${count} ${count === 1 ? 'partition' : 'partitions'}` : ''
+        yield [name, `topic ${name}: created${size}`]
+        for (const config of configs) yield [name, `topic ${name}: ${configText(config, context)}`]
+      }
+    },
+    ({ topics }) => topics.map(({ name, errorCode }) => [name, errorCode])
+  ),
+  audited(
+    deleteTopicsApi,
+    function* ({ topics, topicNames }, { image }) {
+      for (const name of topicNames) yield [name, `topic ${name}: deleted`]
+      for (const { name, topicId } of topics) {
+        const known = name ?? image.topicById(topicId)?.name ?? `with the id ${topicId}`
+        yield [name ?? topicId, `topic ${known}: deleted`]
+      }
+    },
+    ({ responses }) =>
+      responses.flatMap(({ name, topicId, errorCode }): ChangeResult[] => [
+        [name ?? '', errorCode],
+        [topicId === ZERO_UUID ? '' : topicId, errorCode]
+      ])
+  ),
+  audited(
+    createPartitionsApi,
+    ({ topics }) => topics.map(({ name, count }) => [name, `topic ${name}: ${count} partitions`]),
+    ({ results }) => results.map(({ name, errorCode }) => [name, errorCode])
+  ),
+  audited(
+    deleteRecordsApi,
+    function* ({ topics }) {
+      for (const { name, partitions } of topics) {
+        for (const { partitionIndex, offset } of partitions) {
+          const partitionName = `${name}-${partitionIndex}`
+          const records = offset < 0 ? 'all records' : `records before offset ${offset}`
+          yield [partitionName, `${partitionName}: ${records} deleted`]
+        }
+      }
+    },
+    ({ topics }) => partitionResults(topics)
+  ),
+  audited(
+    alterPartitionReassignmentsApi,
+    function* ({ topics }) {
+      for (const { name, partitions } of topics) {
+        for (const { partitionIndex, replicas } of partitions) {
+          const partitionName = `${name}-${partitionIndex}`
+          const change = replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`
+          yield [partitionName, `${partitionName}: ${change}`]
+        }
+      }
+    },
+    ({ responses }) => partitionResults(responses)
+  ),
+  audited(
+    alterReplicaLogDirsApi,
+    function* ({ dirs }) {
+      for (const { path, topics } of dirs) {
+        for (const { name, partitions } of topics) {
+          for (const index of partitions) yield [`${name}-${index}`, `${name}-${index}: moved to log directory ${path}`]
+        }
+      }
+    },
+    ({ results }) => partitionResults(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
+  ),
+  audited(
+    electLeadersApi,
+    function* ({ electionType, topicPartitions }) {
+      const election = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
+      if (topicPartitions === null) yield [-1, `every partition: ${election}`]
+      for (const { topic, partitions } of topicPartitions ?? []) {
+        for (const index of partitions) yield [`${topic}-${index}`, `${topic}-${index}: ${election}`]
+      }
+    },
+    function* ({ replicaElectionResults }) {
+      for (const { topic, partitionResult } of replicaElectionResults) {
+        for (const { partitionId, errorCode } of partitionResult) yield [`${topic}-${partitionId}`, errorCode]
+      }
+    }
+  ),
+  audited(
+    writeTxnMarkersApi,
+    function* ({ markers }) {
+      for (const { producerId, transactionResult, topics } of markers) {
+        const end = transactionResult ? 'committed' : 'aborted'
+        for (const { name, partitionIndexes } of topics) {
+          for (const index of partitionIndexes) {
+            const partitionName = `${name}-${index}`
+            yield [`${producerId} ${partitionName}`, `${partitionName}: transaction of producer ${producerId} ${end}`]
+          }
+        }
+      }
+    },
+    function* ({ markers }) {
+      for (const { producerId, topics } of markers) {
+        for (const [partitionName, errorCode] of partitionResults(topics))
+          yield [`${producerId} ${partitionName}`, errorCode]
+      }
+    }
+  ),
+  audited(
+    offsetDeleteApi,
+    function* ({ groupId, topics }) {
+      for (const { name, partitions } of topics) {
+        for (const { partitionIndex: index } of partitions) {
+          yield [`${name}-${index}`, `group ${groupId}: offset of ${name}-${index} deleted`]
+        }
+      }
+    },
+    ({ topics }) => partitionResults(topics)
+  ),
+  audited(
+    alterShareGroupOffsetsApi,
+    function* ({ groupId, topics }) {
+      for (const { topicName, partitions } of topics) {
+        for (const { partitionIndex, startOffset } of partitions) {
+          const partitionName = `${topicName}-${partitionIndex}`
+          yield [partitionName, `share group ${groupId}: start offset of ${partitionName} set to ${startOffset}`]
+        }
+      }
+    },
+    ({ responses }) => partitionResults(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
+  ),
+  audited(
+    deleteShareGroupOffsetsApi,
+    ({ groupId, topics }) =>
+      topics.map(({ topicName }) => [topicName, `share group ${groupId}: offsets of ${topicName} deleted`]),
+    ({ responses }) => responses.map(({ topicName, errorCode }) => [topicName, errorCode])
+  ),
+  audited(
+    deleteGroupsApi,
+    ({ groupsNames }) => groupsNames.map(name => [name, `group ${name}: deleted`]),
+    ({ results }) => results.map(({ groupId, errorCode }) => [groupId, errorCode])
+  ),
+  audited(updateFeaturesApi, ({ featureUpdates }) =>
+    featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
+  ),
+  audited(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
+  audited(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
+  audited(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),
   // ExportMetadata changes nothing, but discloses credentials.
-  [
-    'ExportMetadata',
-    describer<ExportMetadataRequest>(({ includeRecords }) => [
-      [0, includeRecords ? 'backup: all metadata, with secrets' : 'backup: topics and leaders']
-    ])
-  ],
-  [
-    'HoldCommits',
-    describer<HoldCommitsRequest>(({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])
-  ]
+  audited(exportMetadataApi, ({ includeRecords }) => [
+    [0, includeRecords ? 'backup: all metadata, with secrets' : 'backup: topics and leaders']
+  ]),
+  audited(holdCommitsApi, ({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])
 ])
 
 /** Appends the error name to the description of a rejected change. */
