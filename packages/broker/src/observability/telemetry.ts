@@ -19,3 +19,11 @@ export interface Telemetry extends Logging {
 export function rounded(value: number): number {
   return Math.round(value * 1000) / 1000
 }
+
+/** Creates a series for each label value in advance, so that Prometheus sees its first event as an increase. */
+export function seriesByLabel<const Value extends string, Cell>(
+  values: readonly Value[],
+  child: (value: Value) => Cell
+): Record<Value, Cell> {
+  return Object.fromEntries(values.map(value => [value, child(value)])) as Record<Value, Cell>
+}

@@ -1,6 +1,7 @@
 // Sets up everything that observes requests: metrics, the slow-request log and traces.
 import type { Prng } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
+import type { ConfigValues } from '../config/schema.ts'
 import {
   type RequestProbe,
   SILENT_REQUEST_PROBE,
@@ -33,12 +34,8 @@ import { openTracing, RatioSampler, TraceRateLimit } from './traces/tracing.ts'
 export interface WatchOptions extends Telemetry {
   readonly apis: readonly MeasuredApi[]
   /** The effective settings, dynamic ones included. */
-  readonly settings: () => RequestLimits & {
-    readonly 'node.id': number
-    readonly environment: string
-    readonly 'tracing.otlp.endpoint': string
-    readonly 'tracing.sample.ratio': number
-  }
+  readonly settings: () => RequestLimits &
+    Pick<ConfigValues, 'node.id' | 'environment' | 'tracing.otlp.endpoint' | 'tracing.sample.ratio'>
   readonly waits: WaitProbe
   readonly version: string
   readonly clusterId: string
@@ -84,10 +81,7 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
   }
 }
 
-export interface ReportThresholds {
-  readonly 'slow.request.ms': number
-  readonly 'tracing.sample.ratio': number
-}
+export type ReportThresholds = Pick<ConfigValues, 'slow.request.ms' | 'tracing.sample.ratio'>
 
 export interface RequestReporterOptions {
   readonly apis: Iterable<{ readonly key: number; readonly name: string }>
@@ -150,8 +144,8 @@ export class RequestReporter implements RequestProbe {
     }
   }
 
-  trailingBytes(surplus: TrailingBytes): void {
-    this.#options.lines.surplus(surplus)
+  trailingBytes(trailing: TrailingBytes): void {
+    this.#options.lines.trailingBytes(trailing)
   }
 
   rejected(): void {}
@@ -227,14 +221,8 @@ export class RequestReporter implements RequestProbe {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
     const { name } = this.#apis[track.apiKey] as Api
-    const specs = spansOf({
-      apiName: name,
-      track,
-      subject: note.subject,
-      phases,
-      error: note.error,
-      errorType: note.errorType
-    })
+    const { subject, error, errorType } = note
+    const specs = spansOf({ apiName: name, track, subject, phases, error, errorType })
     const budget = note.error === null ? this.#slow : this.#failed
     if (!note.isSampled && !budget.admits(Math.max(track.receivedMs, track.readyMs))) {
       spans.countSkipped(specs.length)
@@ -252,9 +240,9 @@ export class RequestReporter implements RequestProbe {
 /** Returns a probe that forwards every call to both probes. */
 export function combineProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
   return {
-    trailingBytes(surplus) {
-      first.trailingBytes(surplus)
-      second.trailingBytes(surplus)
+    trailingBytes(trailing) {
+      first.trailingBytes(trailing)
+      second.trailingBytes(trailing)
     },
     rejected(reason) {
       first.rejected(reason)

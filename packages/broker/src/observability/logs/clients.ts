@@ -56,7 +56,7 @@ export class RequestLines {
   }
 
   /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
-  surplus({ api, byteCount, software }: TrailingBytes): void {
+  trailingBytes({ api, byteCount, software }: TrailingBytes): void {
     const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
     if (this.#loggedSoftware.has(name) || this.#loggedSoftware.size === SOFTWARE_MAX) return
     this.#loggedSoftware.add(name)

@@ -1,11 +1,12 @@
 // Metrics of the controller, the metadata quorum, replication and under-replicated partitions.
-import type { BrokerMetrics, Histogram } from '@streambus/metrics'
+import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogProbe } from '@streambus/storage-log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { ControllerEvent, ControllerProbe, ElectionType } from '../../controller/controller-probe.ts'
 import type { QuorumProbe } from '../../controller/quorum/metadata-quorum.ts'
 import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../../replica/replication-probe.ts'
 import type { Log } from '../logs/log.ts'
+import { seriesByLabel } from '../telemetry.ts'
 
 /** The `group` label: the metadata quorum is the only Raft group. */
 const RAFT_GROUP = 'metadata'
@@ -38,18 +39,13 @@ const EVENTS: readonly ControllerEvent[] = [
 export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
   const { cells } = metrics
   const [commit, apply] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
-  const proposals = {
-    committed: cells.raftProposals.child(RAFT_GROUP, 'committed'),
-    failed: cells.raftProposals.child(RAFT_GROUP, 'failed')
-  }
+  const proposals = seriesByLabel(['committed', 'failed'], result => cells.raftProposals.child(RAFT_GROUP, result))
   for (const type of ELECTIONS) cells.leaderElections.child(type)
   metrics.beforeRender(() => collectQuorum(metrics, view))
-  const events = Object.fromEntries(
-    EVENTS.map(event => [
-      event,
-      { queue: cells.controllerEventQueue.child(event), processing: cells.controllerEventProcessing.child(event) }
-    ])
-  ) as Record<ControllerEvent, { readonly queue: Histogram; readonly processing: Histogram }>
+  const events = seriesByLabel(EVENTS, event => ({
+    queue: cells.controllerEventQueue.child(event),
+    processing: cells.controllerEventProcessing.child(event)
+  }))
   return {
     queued: () => cells.controllerQueueSize.add(1),
     began(event, queuedMs) {
@@ -79,7 +75,7 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(RAFT_GROUP, op)
   return {
     elected: () => elections.add(1),
-    electionLost: how => cells.raftElections.child(RAFT_GROUP, how).add(1),
+    electionLost: result => cells.raftElections.child(RAFT_GROUP, result).add(1),
     leaderChanged(leaderlessMs, { nodeId, term }) {
       cells.raftLeaderChanges.child(RAFT_GROUP).add(1)
       cells.raftElectionDuration.child(RAFT_GROUP).observe(leaderlessMs / 1000)
@@ -155,13 +151,13 @@ export function bindReplication(metrics: BrokerMetrics, state: () => Replication
     isrExpanded: () => cells.isrExpands.add(1),
     isrUpdateFailed: () => cells.isrUpdateFailures.add(1),
     fetchFailed: (peer, error) => cells.replicaFetchFailures.child(String(peer), error).add(1),
-    bytesIn(count, isMoving) {
+    bytesIn(count, isReassigning) {
       cells.replicationBytesIn.add(count)
-      if (isMoving) cells.reassignmentBytesIn.add(count)
+      if (isReassigning) cells.reassignmentBytesIn.add(count)
     },
-    bytesOut(count, isMoving) {
+    bytesOut(count, isReassigning) {
       cells.replicationBytesOut.add(count)
-      if (isMoving) cells.reassignmentBytesOut.add(count)
+      if (isReassigning) cells.reassignmentBytesOut.add(count)
     },
     truncated: () => cells.logTruncations.add(1),
     scrub: {

@@ -49,7 +49,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
       timelines.forget(group)
       const { consumerGroupRebalances, consumerGroupOffsetCommits, consumerGroupHeartbeatExpirations } = cells
       const counters = [consumerGroupRebalances, consumerGroupOffsetCommits, consumerGroupHeartbeatExpirations]
-      for (const family of counters) family.evict(group, (rest, its) => rest.add(its.value))
+      for (const family of counters) family.evict(group, (overflow, evicted) => overflow.add(evicted.value))
       log.info('group deleted', { event: 'group_deleted', group })
     }
   }

@@ -9,7 +9,7 @@ import {
   type OpenOptions
 } from '@streambus/base'
 import type { BrokerMetrics, Gauge, Histogram } from '@streambus/metrics'
-import type { Telemetry } from '../telemetry.ts'
+import { seriesByLabel, type Telemetry } from '../telemetry.ts'
 import { SLOW_STORAGE_MS, slowStorage } from './storage.ts'
 
 const TIMED_OPERATIONS = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
@@ -114,10 +114,7 @@ class DiskMeter {
     this.#onTimed = onTimed
     const { storageIo, storageErrors, storageInFlight } = metrics.cells
     this.#syncs = storageInFlight.child('sync')
-    this.#times = Object.fromEntries(TIMED_OPERATIONS.map(op => [op, storageIo.child(op)])) as Record<
-      TimedOperation,
-      Histogram
-    >
+    this.#times = seriesByLabel(TIMED_OPERATIONS, op => storageIo.child(op))
     // The series start at zero, so that Prometheus sees the first event as an increase.
     storageErrors.child('write', 'ENOSPC')
     for (const op of ['read', 'write', 'fdatasync']) storageErrors.child(op, 'EIO')

@@ -2,8 +2,10 @@
 import { assert } from '@streambus/base'
 import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
 import type { FieldSpec } from '@streambus/protocol'
+import type { ConfigValues } from '../../config/schema.ts'
 import type { ParseErrorReason, RequestProbe, TrackedRequest } from '../../net/pipeline/request-probe.ts'
 import { activeMsOf, completionPhaseOf, type Phase } from '../request-phases.ts'
+import { seriesByLabel } from '../telemetry.ts'
 import { classifyError, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
 
 /** The parts of a Kafka API definition that the metrics need. */
@@ -15,11 +17,7 @@ export interface MeasuredApi {
 }
 
 /** The latency thresholds for slow requests and SLOs. */
-export interface RequestLimits {
-  readonly 'slow.request.ms': number
-  readonly 'slo.produce.latency.ms': number
-  readonly 'slo.fetch.latency.ms': number
-}
+export type RequestLimits = Pick<ConfigValues, 'slow.request.ms' | 'slo.produce.latency.ms' | 'slo.fetch.latency.ms'>
 
 export interface RequestBinding {
   /** The APIs that have a handler. Reporting a request of any other API is a bug. */
@@ -214,8 +212,7 @@ class ApiTable {
 export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
   const { cells } = metrics
   const table = new ApiTable(cells, apis)
-  const refused: Record<string, Counter> = {}
-  for (const label of Object.values(PARSE_ERRORS)) refused[label] = cells.requestParseErrors.child(label)
+  const parseErrors = seriesByLabel(Object.values(PARSE_ERRORS), reason => cells.requestParseErrors.child(reason))
   const ended = new MeasurementBuffer(10, (numbers, at) => recordFinished(table.at(numbers[at] as number), numbers, at))
   const sent = new MeasurementBuffer(3, (numbers, at) => {
     const { phases } = table.at(numbers[at] as number)
@@ -228,7 +225,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   })
   return {
     trailingBytes: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
-    rejected: reason => refused[PARSE_ERRORS[reason]]?.add(1),
+    rejected: reason => parseErrors[PARSE_ERRORS[reason]]?.add(1),
     started: request => table.at(table.slotOf(request)).inFlight.add(1),
     finished(request, response) {
       const slot = table.slotOf(request)
@@ -321,9 +318,7 @@ function sliCellsOf(cells: BrokerMetrics['cells'], name: string): SliCells | nul
   if (name !== 'Produce' && name !== 'Fetch') return null
   const isProduce = name === 'Produce'
   const stem = isProduce ? 'produce' : 'fetch'
-  const pair = (sli: string) => {
-    return { good: cells.sliEvents.child(sli, 'good'), bad: cells.sliEvents.child(sli, 'bad') }
-  }
+  const pair = (sli: string) => seriesByLabel(['good', 'bad'], result => cells.sliEvents.child(sli, result))
   return {
     latency: isProduce ? cells.produceLatency : cells.consumeLatency,
     available: pair(`${stem}_availability`),
@@ -386,12 +381,6 @@ const API_OF_WAIT: Record<WaitOperation, string> = {
 }
 const OPERATIONS = Object.keys(API_OF_WAIT) as WaitOperation[]
 
-interface WaitCells {
-  readonly wait: Histogram
-  readonly satisfied: Counter
-  readonly expired: Counter
-}
-
 type PartitionWaitCounts = { readonly fetch: number; readonly produce: number }
 
 /** Reports delayed requests. `inPartitions` yields the number of requests that wait on each partition. */
@@ -400,16 +389,11 @@ export function bindWaits(
   inPartitions: () => Iterable<PartitionWaitCounts> = () => []
 ): WaitProbe {
   const { cells } = metrics
-  const by = Object.fromEntries(
-    OPERATIONS.map(operation => [
-      operation,
-      {
-        wait: cells.purgatoryWait.child(operation),
-        satisfied: cells.purgatoryCompleted.child(operation, 'satisfied'),
-        expired: cells.purgatoryCompleted.child(operation, 'expired')
-      }
-    ])
-  ) as Record<WaitOperation, WaitCells>
+  const byOperation = seriesByLabel(OPERATIONS, operation => ({
+    wait: cells.purgatoryWait.child(operation),
+    satisfied: cells.purgatoryCompleted.child(operation, 'satisfied'),
+    expired: cells.purgatoryCompleted.child(operation, 'expired')
+  }))
   metrics.beforeRender(() => {
     for (const operation of OPERATIONS) {
       cells.purgatorySize.child(operation).set(cells.requestsInFlight.child(API_OF_WAIT[operation]).value)
@@ -418,7 +402,7 @@ export function bindWaits(
   })
   return {
     waited(operation, waitedMs, result) {
-      const { wait, [result]: counter } = by[operation]
+      const { wait, [result]: counter } = byOperation[operation]
       wait.observe(Math.max(0, waitedMs) / 1000)
       counter.add(1)
     }

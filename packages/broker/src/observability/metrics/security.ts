@@ -7,7 +7,7 @@ import type { QuotaProbe } from '../../security/quota/quotas.ts'
 import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
 import type { AuditEvents } from '../audit/audit-events.ts'
 import { clientText, type Log } from '../logs/log.ts'
-import type { Logging, Telemetry } from '../telemetry.ts'
+import { type Logging, seriesByLabel, type Telemetry } from '../telemetry.ts'
 
 /** The connection that is authenticating. */
 export interface AuthenticatingClient {
@@ -107,13 +107,9 @@ export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image
 
 /** Creates the probe for one TLS listener. */
 export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
-  const results = {
-    success: cells.tlsHandshakes.child(listener, 'success'),
-    failure: cells.tlsHandshakes.child(listener, 'failure')
-  }
+  const results = seriesByLabel(['success', 'failure'], result => cells.tlsHandshakes.child(listener, result))
   const duration = cells.tlsHandshakeDuration.child(listener)
-  // The series start at zero, so that Prometheus sees the first event as an increase.
-  const reloads = { success: cells.tlsReloads.child('success'), failure: cells.tlsReloads.child('failure') }
+  const reloads = seriesByLabel(['success', 'failure'], result => cells.tlsReloads.child(result))
   return {
     ended(result, tookMs) {
       results[result].add(1)
@@ -141,13 +137,13 @@ const QUOTA_TYPES = ['produce', 'fetch', 'request', 'controller'] as const
 
 export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaProbe {
   const { cells } = metrics
-  const times = new Map(QUOTA_TYPES.map(name => [name, cells.quotaThrottle.child(name)]))
-  const counts = new Map(QUOTA_TYPES.map(name => [name, cells.quotaThrottled.child(name)]))
+  const times = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottle.child(name))
+  const counts = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottled.child(name))
   metrics.beforeRender(() => cells.quotas.set(image.quotas.size))
   return {
     throttled(quota, durationMs) {
-      times.get(quota)?.observe(durationMs / 1000)
-      counts.get(quota)?.add(1)
+      times[quota].observe(durationMs / 1000)
+      counts[quota].add(1)
     }
   }
 }

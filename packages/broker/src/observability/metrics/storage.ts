@@ -1,14 +1,14 @@
 // Reports log I/O, corruption, disk problems, compaction and retention clock steps to the metrics and the log.
 import { type Clock, parentOf } from '@streambus/base'
-import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
-import { type CompactionStats, LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import type { BrokerMetrics, Cells } from '@streambus/metrics'
+import { type CompactionStats, LogCorrupt, type LogProbe, type Log as PartitionLog } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { CleanerProbe } from '../../replica/log-dirs/cleaner/cleaner.ts'
 import type { DiskWatchProbe } from '../../replica/log-dirs/disk-watch.ts'
 import type { ClockStep, RetentionClockProbe } from '../../replica/retention-clock.ts'
 import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
-import type { Logging } from '../telemetry.ts'
+import { type Logging, seriesByLabel } from '../telemetry.ts'
 
 /** A disk operation that takes longer than this is logged. */
 export const SLOW_STORAGE_MS = 1_000
@@ -24,9 +24,8 @@ export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms:
 /** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
 export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
   const slow = slowStorage(log, repeated)
-  const flushes = { append: cells.logFlushes.child('append'), limit: cells.logFlushes.child('limit') }
-  // The series start at zero, so that Prometheus sees the first event as an increase.
-  const rebuilds = { missing: cells.indexRebuilds.child('missing'), wrong: cells.indexRebuilds.child('wrong') }
+  const flushes = seriesByLabel(['append', 'limit'], trigger => cells.logFlushes.child(trigger))
+  const rebuilds = seriesByLabel(['missing', 'wrong'], reason => cells.indexRebuilds.child(reason))
   return {
     opened: (durationMs, directory) => cells.recoveryDuration.child(parentOf(directory)).observe(durationMs / 1000),
     appended(records, bytes, durationMs) {
@@ -59,12 +58,12 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
       rebuilds[fault].add(1)
       log.info('index rebuilt from its segment', { event: 'index_rebuilt', path, reason: fault })
     },
-    recovered(scannedBytes, cutBytes) {
+    recovered(scannedBytes, truncatedBytes) {
       cells.recoveries.add(1)
       cells.recoveryScannedBytes.add(scannedBytes)
-      cells.recoveryCutBytes.add(cutBytes)
-      const fields = { event: 'log_recovered', scanned_bytes: scannedBytes, cut_bytes: cutBytes }
-      if (cutBytes > 0) log.warn('log recovery truncated a torn write after an unclean shutdown', fields)
+      cells.recoveryCutBytes.add(truncatedBytes)
+      const fields = { event: 'log_recovered', scanned_bytes: scannedBytes, cut_bytes: truncatedBytes }
+      if (truncatedBytes > 0) log.warn('log recovery truncated a torn write after an unclean shutdown', fields)
       else log.debug('log recovered after an unclean shutdown', fields)
     },
     tailSetAside({ path, bytes, fromOffset, hasBatches }) {
@@ -131,26 +130,11 @@ export function bindOffline(
   }
 }
 
-type Corruption = 'partition' | 'range' | 'hole' | 'small_file'
-
-/** The series start at zero, so that Prometheus sees the first event as an increase. */
-function corruptionCounters({ logCorruptions }: Cells): Record<Corruption, Counter> {
-  return {
-    partition: logCorruptions.child('partition'),
-    range: logCorruptions.child('range'),
-    hole: logCorruptions.child('hole'),
-    small_file: logCorruptions.child('small_file')
-  }
+function corruptionCounters({ logCorruptions }: Cells) {
+  return seriesByLabel(['partition', 'range', 'hole', 'small_file'], reason => logCorruptions.child(reason))
 }
 
-/** The fields of a partition log that the metrics read. */
-export interface LogState {
-  readonly logEndOffset: number
-  readonly durableEndOffset: number
-  /** The time of the oldest write that is not fsynced; −1 if everything is fsynced. */
-  readonly unsyncedSinceMs: number
-  readonly producerCount: number
-}
+type LogState = Pick<PartitionLog, 'logEndOffset' | 'durableEndOffset' | 'unsyncedSinceMs' | 'producerCount'>
 
 export interface LogSources {
   readonly logs: () => Iterable<LogState>
@@ -189,11 +173,11 @@ export function bindDisks(
     for (const reason of ['stall', 'space', 'full']) cells.logDirectoryRefusing.child(path, reason)
   }
   // The reason `full` covers two states: the disk reserve is in use, or writes fail.
-  const full = new Map<string, { isRefused: boolean; isFailing: boolean }>()
-  const updateFullGauge = (path: string, change: { isRefused?: boolean; isFailing?: boolean }): void => {
-    const state = { isRefused: false, isFailing: false, ...full.get(path), ...change }
+  const full = new Map<string, { isReserveInUse: boolean; isFailing: boolean }>()
+  const updateFullGauge = (path: string, change: { isReserveInUse?: boolean; isFailing?: boolean }): void => {
+    const state = { isReserveInUse: false, isFailing: false, ...full.get(path), ...change }
     full.set(path, state)
-    cells.logDirectoryRefusing.child(path, 'full').set(state.isRefused || state.isFailing ? 1 : 0)
+    cells.logDirectoryRefusing.child(path, 'full').set(state.isReserveInUse || state.isFailing ? 1 : 0)
   }
   return {
     syncRunning: (path, runningMs) => cells.logDirectorySyncRunning.child(path).set(runningMs / 1000),
@@ -208,9 +192,9 @@ export function bindDisks(
         fields
       })
     },
-    stallRefusal(path, refusal) {
-      cells.logDirectoryRefusing.child(path, 'stall').set(refusal === null ? 0 : 1)
-      if (refusal !== null) log.error(refusal, { event: 'disk_stalled_refusing', log_dir: path })
+    stallRefusal(path, problem) {
+      cells.logDirectoryRefusing.child(path, 'stall').set(problem === null ? 0 : 1)
+      if (problem !== null) log.error(problem, { event: 'disk_stalled_refusing', log_dir: path })
     },
     stallEnded(path) {
       const fields = { event: 'disk_stall_ended', log_dir: path }
@@ -222,26 +206,26 @@ export function bindDisks(
         log.info('the disk has enough free space again', { event: 'disk_space_enough', log_dir: path })
       else log.warn(warning, { event: 'disk_space_low', log_dir: path })
     },
-    fullRefusal(path, refusal) {
-      updateFullGauge(path, { isRefused: refusal !== null })
-      if (refusal === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
-      else log.error(refusal, { event: 'disk_full', log_dir: path })
+    fullRefusal(path, problem) {
+      updateFullGauge(path, { isReserveInUse: problem !== null })
+      if (problem === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
+      else log.error(problem, { event: 'disk_full', log_dir: path })
     },
     writesFailing(path, failing) {
       updateFullGauge(path, { isFailing: failing !== null })
       if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
       else log.error(failing, { event: 'disk_full', log_dir: path })
     },
-    spaceRefusal(path, refusal) {
-      cells.logDirectoryRefusing.child(path, 'space').set(refusal === null ? 0 : 1)
-      if (refusal === null) log.info('produce requests are accepted again', { event: 'disk_full_ended', log_dir: path })
-      else log.error(refusal, { event: 'disk_full', log_dir: path })
+    spaceRefusal(path, problem) {
+      cells.logDirectoryRefusing.child(path, 'space').set(problem === null ? 0 : 1)
+      if (problem === null) log.info('produce requests are accepted again', { event: 'disk_full_ended', log_dir: path })
+      else log.error(problem, { event: 'disk_full', log_dir: path })
     }
   }
 }
 
 export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): CleanerProbe {
-  const [read, written, reclaimed] = ['read', 'written', 'reclaimed'].map(stage => cells.compactionBytes.child(stage))
+  const bytes = seriesByLabel(['read', 'written', 'reclaimed'], stage => cells.compactionBytes.child(stage))
   const countRemoved = removedCounter(cells.compactionRecordsRemoved)
   // Starts at the current time, or an alert on the timestamp's age would fire before the first compaction.
   cells.compactionLastSuccess.set(clock.wallMs() / 1000)
@@ -252,9 +236,9 @@ export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): C
       cells.compactions.add(1)
       cells.compactionDuration.observe(stats.durationMs / 1000)
       cells.compactionLastSuccess.set(clock.wallMs() / 1000)
-      read?.add(stats.mapBytesRead + stats.bytesRead)
-      written?.add(stats.bytesWritten)
-      reclaimed?.add(reclaimedBytes)
+      bytes.read.add(stats.mapBytesRead + stats.bytesRead)
+      bytes.written.add(stats.bytesWritten)
+      bytes.reclaimed.add(reclaimedBytes)
       countRemoved(stats)
       const fields = { event: 'log_compacted', topic, partition: index, reclaimed_bytes: reclaimedBytes, ...stats }
       log.info('log compacted', fields)
@@ -289,20 +273,14 @@ export function bindPurgeHolds(metrics: BrokerMetrics, leaderships: () => Iterab
 }
 
 function removedCounter(family: BrokerMetrics['cells']['compactionRecordsRemoved']): (stats: CompactionStats) => void {
-  const [superseded, tombstone, aborted, marker, keyless] = [
-    family.child('superseded'),
-    family.child('tombstone'),
-    family.child('aborted'),
-    family.child('marker'),
-    family.child('keyless')
-  ]
+  const removed = seriesByLabel(['superseded', 'tombstone', 'aborted', 'marker', 'keyless'], each => family.child(each))
   return ({ recordsRead, recordsKept, tombstonesDropped, abortedDropped, markersDropped, keylessDropped }) => {
-    tombstone.add(tombstonesDropped)
-    aborted.add(abortedDropped)
-    marker.add(markersDropped)
-    keyless.add(keylessDropped)
+    removed.tombstone.add(tombstonesDropped)
+    removed.aborted.add(abortedDropped)
+    removed.marker.add(markersDropped)
+    removed.keyless.add(keylessDropped)
     const withOtherReason = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
-    superseded.add(Math.max(0, recordsRead - recordsKept - withOtherReason))
+    removed.superseded.add(Math.max(0, recordsRead - recordsKept - withOtherReason))
   }
 }
 
@@ -313,11 +291,7 @@ const CLOCK_STEP_MESSAGES: Readonly<Record<ClockStep, string>> = {
 }
 
 export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): RetentionClockProbe {
-  const steps = {
-    forward: cells.retentionClockSteps.child('forward'),
-    backward: cells.retentionClockSteps.child('backward'),
-    off: cells.retentionClockSteps.child('off')
-  }
+  const steps = seriesByLabel(['forward', 'backward', 'off'], direction => cells.retentionClockSteps.child(direction))
   return {
     stepped(direction, wallMs, expectedMs) {
       steps[direction].add(1)

@@ -5,6 +5,7 @@ import { CODEC_NAMES } from '@streambus/protocol/records'
 import type { Traffic } from '../../cluster-view/view-services.ts'
 import { EVICTION_REASONS, type FetchSessionProbe } from '../../handlers/fetch/fetch-sessions.ts'
 import type { PartitionProbe, TopicProbe } from '../../replica/partition-probe.ts'
+import { seriesByLabel } from '../telemetry.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
 /** The `reason` label for each batch validation error. */
@@ -24,14 +25,12 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   const series = new TopicSeries(cells, slots)
   const acks = new Map([-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))]))
   const otherAcks = cells.produceAcks.child('other')
-  const fetches = {
-    session: cells.fetches.child('session'),
-    sessionless: cells.fetches.child('sessionless'),
-    empty: cells.fetches.child('empty')
-  }
-  const shared = new SharedCells(cells)
+  const fetches = seriesByLabel(['session', 'sessionless', 'empty'], kind => cells.fetches.child(kind))
+  const batches = seriesByLabel(CODEC_NAMES, codec => cells.produceBatches.child(codec))
+  const invalid = seriesByLabel(Object.values(INVALID_BATCH_REASONS), reason => cells.invalidRecords.child(reason))
+  const shared = { cells, batches, invalid, series, slots }
   return {
-    forTopic: name => new TopicMetrics({ shared, series, slots }, name),
+    forTopic: name => new TopicMetrics(shared, name),
     produceHandled(requested) {
       const counter = acks.get(requested) ?? otherAcks
       counter.value++
@@ -44,31 +43,18 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   }
 }
 
-/** The broker-wide counters. Labelled series are looked up once, and start at zero. */
-class SharedCells {
+/** What the probes of all topics share. */
+interface SharedMetrics {
   readonly cells: Cells
+  /** The counters of produced batches by codec, and of invalid batches by reason. */
   readonly batches: Readonly<Record<string, Counter>>
   readonly invalid: Readonly<Record<string, Counter>>
-
-  constructor(cells: Cells) {
-    this.cells = cells
-    this.batches = Object.fromEntries(CODEC_NAMES.map(codec => [codec, cells.produceBatches.child(codec)]))
-    this.invalid = Object.fromEntries(
-      Object.values(INVALID_BATCH_REASONS).map(reason => [reason, cells.invalidRecords.child(reason)])
-    )
-  }
-}
-
-interface TopicMetricsOptions {
-  readonly shared: SharedCells
   readonly series: TopicSeries
   readonly slots: TopicSlots
 }
 
 class TopicMetrics implements TopicProbe {
-  readonly #shared: SharedCells
-  readonly #series: TopicSeries
-  readonly #slots: TopicSlots
+  readonly #shared: SharedMetrics
   readonly #name: string
   /** Null until the topic has traffic, so that an idle topic takes no slot from a busy one. */
   #own: TopicCells | null = null
@@ -76,10 +62,8 @@ class TopicMetrics implements TopicProbe {
   #generation = 0
   #isDeleted = false
 
-  constructor({ shared, series, slots }: TopicMetricsOptions, name: string) {
+  constructor(shared: SharedMetrics, name: string) {
     this.#shared = shared
-    this.#series = series
-    this.#slots = slots
     this.#name = name
   }
 
@@ -140,15 +124,16 @@ class TopicMetrics implements TopicProbe {
   }
 
   gone(): void {
-    this.#series.end(this.#name)
+    this.#shared.series.end(this.#name)
     this.#isDeleted = true
-    this.#own = this.#series.other()
+    this.#own = this.#shared.series.other()
   }
 
   #topic(): TopicCells {
-    if (this.#own !== null && this.#generation === this.#slots.generation) return this.#own
-    this.#generation = this.#slots.generation
-    return (this.#own = this.#isDeleted ? this.#series.other() : this.#series.cellsOf(this.#name))
+    const { series, slots } = this.#shared
+    if (this.#own !== null && this.#generation === slots.generation) return this.#own
+    this.#generation = slots.generation
+    return (this.#own = this.#isDeleted ? series.other() : series.cellsOf(this.#name))
   }
 }
 
