@@ -1,13 +1,7 @@
 // Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader epoch.
 // v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest pending upload (-6).
 import { slicedResultOrSync } from '@streambus/base/scheduling'
-import {
-  Errors,
-  type Input,
-  type ListOffsetsRequest,
-  type ListOffsetsResponse,
-  listOffsetsApi
-} from '@streambus/protocol'
+import { Errors, type ListOffsetsRequest, listOffsetsApi } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
 import { epochAt, offsetForTimestamp, offsetOfMaxTimestamp, remoteRange, whenLoaded } from '../replica/across-tiers.ts'
 import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../replica/follower-reader.ts'
@@ -16,7 +10,7 @@ import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../replica/replica.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
 
@@ -61,49 +55,45 @@ interface TimestampAndOffset {
 }
 
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number]
-type PartitionResponse = Input<ListOffsetsResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof listOffsetsApi>['topics'][number]['partitions'][number]
 
 type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 'settings'>
 
 /** Waits for pending commits, so that the end offset includes the records that were acknowledged with acks=1. */
 export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typeof listOffsetsApi> {
   const { partitions, clock } = services
-  return {
-    api: listOffsetsApi,
-    // Producers on the same connection do not wait for an fsync that only this response needs.
-    pipelined: true,
-    handle(request, { apiVersion, access }) {
-      const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
-      const ends = request.topics.flatMap(({ name, partitions: parts }) =>
-        parts
-          .filter(part => !START_TIMESTAMPS.has(part.timestamp))
-          .map(part => partitions.leader(name, part.partitionIndex))
-      )
-      const { timeoutMs, replicaId } = request
-      const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
-      const late = untilAllCommitted(
-        ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
-        waitMs
-      )
-      const respond = (unsynced: ReadonlySet<Leadership>) => {
-        const lookup: Lookup = {
-          apiVersion,
-          access,
-          isolation,
-          replicaId,
-          timeoutMs,
-          needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
-          late: unsynced,
-          unconfirmed: [],
-          downloads: []
-        }
-        const response = slicedResultOrSync(clock, buildResponse(services, request, lookup), TURN_MS)
-        const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
-        return isFinal ? response : completeResponse(response, lookup)
+  // Producers on the same connection do not wait for an fsync that only this response needs.
+  return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
+    const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
+    const ends = request.topics.flatMap(({ name, partitions: parts }) =>
+      parts
+        .filter(part => !START_TIMESTAMPS.has(part.timestamp))
+        .map(part => partitions.leader(name, part.partitionIndex))
+    )
+    const { timeoutMs, replicaId } = request
+    const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
+    const late = untilAllCommitted(
+      ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
+      waitMs
+    )
+    const respond = (unsynced: ReadonlySet<Leadership>) => {
+      const lookup: Lookup = {
+        apiVersion,
+        access,
+        isolation,
+        replicaId,
+        timeoutMs,
+        needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
+        late: unsynced,
+        unconfirmed: [],
+        downloads: []
       }
-      return late === null ? respond(NO_PARTITIONS) : late.then(respond)
+      const response = slicedResultOrSync(clock, buildResponse(services, request, lookup), TURN_MS)
+      const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
+      return isFinal ? response : completeResponse(response, lookup)
     }
-  }
+    return late === null ? respond(NO_PARTITIONS) : late.then(respond)
+  })
 }
 
 /** The parameters and state that all partitions of one request share. */
@@ -133,9 +123,9 @@ function* buildResponse(
   services: ListOffsetsServices,
   request: ListOffsetsRequest,
   lookup: Lookup
-): Generator<void, Input<ListOffsetsResponse>> {
+): Generator<void, ResponseOf<typeof listOffsetsApi>> {
   const seen = new Set<string>()
-  const topics: Input<ListOffsetsResponse>['topics'][number][] = []
+  const topics: ResponseOf<typeof listOffsetsApi>['topics'][number][] = []
   let count = 0
   for (const { name, partitions: parts } of request.topics) {
     const found: PartitionResponse[] = []

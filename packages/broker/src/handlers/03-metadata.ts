@@ -4,25 +4,18 @@
 // before the response.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import {
-  Errors,
-  type Input,
-  type MetadataRequest,
-  type MetadataResponse,
-  metadataApi,
-  ZERO_UUID
-} from '@streambus/protocol'
+import { Errors, type MetadataRequest, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
 import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'
-import type { HandlerOf, HandlerResponse, RequestContext } from './handler.ts'
+import { type HandlerOf, type HandlerResponse, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
-type TopicResponse = Input<MetadataResponse>['topics'][number]
+type TopicResponse = ResponseOf<typeof metadataApi>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
 /** From this version on, a topic may be requested by id, and its name in the response may be null. */
@@ -31,7 +24,7 @@ const IDS_SINCE = 12
 /** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
 const UNSLICED_PARTITIONS_MAX = 2_000
 
-type Response = HandlerResponse<Input<MetadataResponse>>
+type Response = HandlerResponse<ResponseOf<typeof metadataApi>>
 
 interface Call {
   readonly request: MetadataRequest
@@ -48,14 +41,11 @@ interface MetadataSources extends MetadataServices {
 
 export function metadataHandler(options: MetadataServices): HandlerOf<typeof metadataApi> {
   const services = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
-  return {
-    api: metadataApi,
-    handle(request, context) {
-      const settled = services.settled?.() ?? null
-      const call = { request, context }
-      return settled === null ? respond(services, call) : settled.then(() => respond(services, call))
-    }
-  }
+  return handler(metadataApi, (request, context) => {
+    const settled = services.settled?.() ?? null
+    const call = { request, context }
+    return settled === null ? respond(services, call) : settled.then(() => respond(services, call))
+  })
 }
 
 function respond(services: MetadataSources, call: Call): Response | Promise<Response> {

@@ -6,7 +6,7 @@ import type { OffsetCaller } from '../coordinator/group/group.ts'
 import { errorNameOf, type FetchedOffset } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
@@ -52,26 +52,23 @@ interface ResolvedTopic {
 }
 
 export function offsetFetchHandler(services: OffsetFetchServices): HandlerOf<typeof offsetFetchApi> {
-  return {
-    api: offsetFetchApi,
-    async handle(request, { apiVersion, access }) {
-      const { requireStable } = request
-      const fetchOne = (group: GroupRequest) => fetchGroup(services, group, { apiVersion, access, requireStable })
-      if (apiVersion >= BATCHED_VERSION) {
-        const { clock } = services
-        return encodeSliced(clock, offsetFetchApi, apiVersion, {
-          groups: await mapConcurrently(clock, request.groups, fetchOne)
-        })
-      }
-      const { groupId } = request
-      const topics =
-        request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: '', partitionIndexes })) ?? null
-      const result = await fetchOne({ groupId, memberId: null, memberEpoch: -1, topics })
-      const { errorCode } = result
-      if (apiVersion >= TOP_LEVEL_ERROR_VERSION) return { topics: result.topics, errorCode }
-      return { topics: errorCode === Errors.NONE.code ? result.topics : failed(topics ?? [], errorCode) }
+  return handler(offsetFetchApi, async (request, { apiVersion, access }) => {
+    const { requireStable } = request
+    const fetchOne = (group: GroupRequest) => fetchGroup(services, group, { apiVersion, access, requireStable })
+    if (apiVersion >= BATCHED_VERSION) {
+      const { clock } = services
+      return encodeSliced(clock, offsetFetchApi, apiVersion, {
+        groups: await mapConcurrently(clock, request.groups, fetchOne)
+      })
     }
-  }
+    const { groupId } = request
+    const topics =
+      request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: '', partitionIndexes })) ?? null
+    const result = await fetchOne({ groupId, memberId: null, memberEpoch: -1, topics })
+    const { errorCode } = result
+    if (apiVersion >= TOP_LEVEL_ERROR_VERSION) return { topics: result.topics, errorCode }
+    return { topics: errorCode === Errors.NONE.code ? result.topics : failed(topics ?? [], errorCode) }
+  })
 }
 
 interface FetchOptions {

@@ -1,10 +1,10 @@
-// Handles FindCoordinator v0–6: tells clients which broker coordinates their group or transaction. v1: other types
+// Handles FindCoordinator v0–6: returns the coordinator of a group or a transactional id. v1: other types
 // than groups. v4: many keys per request. Old librdkafka enables LZ4 only when it sees this key.
-import { Errors, type FindCoordinatorResponse, findCoordinatorApi, type Input } from '@streambus/protocol'
+import { Errors, findCoordinatorApi } from '@streambus/protocol'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Access } from '../security/access.ts'
 import { addressOf } from './advertised-brokers.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 const GROUP = 0
@@ -13,7 +13,7 @@ const NO_NODE = { nodeId: -1, host: '', port: -1 }
 const NOT_AVAILABLE = { ...NO_NODE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
 const BATCHED_VERSION = 4
 
-type Coordinator = Omit<NonNullable<Input<FindCoordinatorResponse>['coordinators']>[number], 'key'>
+type Coordinator = Omit<NonNullable<ResponseOf<typeof findCoordinatorApi>['coordinators']>[number], 'key'>
 
 export function findCoordinatorHandler(
   services: Services<'settled' | 'nodeId' | 'image' | 'offsetsTopic' | 'transactions'>
@@ -23,28 +23,25 @@ export function findCoordinatorHandler(
     [GROUP, offsetsTopic],
     [TRANSACTION, transactions.topic]
   ])
-  return {
-    api: findCoordinatorApi,
-    async handle(request, { apiVersion, session, access }) {
-      await settled?.()
-      const { keyType } = request
-      const isBatched = apiVersion >= BATCHED_VERSION
-      const keys = isBatched ? request.coordinatorKeys : [request.key]
-      const denials = keys.map(key => authorizationError(access, keyType, key))
-      const topic = denials.includes(null) ? topics.get(keyType) : undefined
-      const problem = topic === undefined ? unknownType(keyType) : await creationProblem(topic)
-      const findCoordinator = (key: string): Coordinator => {
-        const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
-        if (problem !== null || broker === undefined) return problem ?? { ...NOT_AVAILABLE, errorMessage: null }
-        const { host, port } = addressOf(broker, session, { nodeId, image })
-        return { nodeId: broker.nodeId, host, port, errorCode: Errors.NONE.code, errorMessage: null }
-      }
-      const coordinators = keys.map((key, i) => ({ key, ...(denials[i] ?? findCoordinator(key)) }))
-      if (isBatched) return { coordinators }
-      const { key: _, ...only } = coordinators[0] as (typeof coordinators)[number]
-      return only
+  return handler(findCoordinatorApi, async (request, { apiVersion, session, access }) => {
+    await settled?.()
+    const { keyType } = request
+    const isBatched = apiVersion >= BATCHED_VERSION
+    const keys = isBatched ? request.coordinatorKeys : [request.key]
+    const denials = keys.map(key => authorizationError(access, keyType, key))
+    const topic = denials.includes(null) ? topics.get(keyType) : undefined
+    const problem = topic === undefined ? unknownType(keyType) : await creationProblem(topic)
+    const findCoordinator = (key: string): Coordinator => {
+      const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
+      if (problem !== null || broker === undefined) return problem ?? { ...NOT_AVAILABLE, errorMessage: null }
+      const { host, port } = addressOf(broker, session, { nodeId, image })
+      return { nodeId: broker.nodeId, host, port, errorCode: Errors.NONE.code, errorMessage: null }
     }
-  }
+    const coordinators = keys.map((key, i) => ({ key, ...(denials[i] ?? findCoordinator(key)) }))
+    if (isBatched) return { coordinators }
+    const { key: _, ...only } = coordinators[0] as (typeof coordinators)[number]
+    return only
+  })
 }
 
 function authorizationError(access: Access, keyType: number, key: string): Coordinator | null {

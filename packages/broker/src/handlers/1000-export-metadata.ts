@@ -1,13 +1,13 @@
 // Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import { type ErrorName, Errors, type ExportMetadataResponse, exportMetadataApi, type Input } from '@streambus/protocol'
+import { type ErrorName, Errors, exportMetadataApi } from '@streambus/protocol'
 import { isLoggableSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 const EMPTY = Buffer.alloc(0)
@@ -16,38 +16,35 @@ export function exportMetadataHandler(
   services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate'>
 ): HandlerOf<typeof exportMetadataApi> {
   const { image, settings, hasAuthorizer, isUpToDate = async () => true } = services
-  return {
-    api: exportMetadataApi,
-    async handle({ includeRecords }, { access, session }) {
-      if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
-        return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
-      }
-      if (!(await isUpToDate())) return errorResponse('NOT_CONTROLLER', 'the metadata quorum has no leader')
-      // No other API discloses credentials, so "no authorizer" does not open this one to every user.
-      const superUsers = superUsersOf(settings()['super.users'])
-      if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
-        return errorResponse(
-          'CLUSTER_AUTHORIZATION_FAILED',
-          'without an authorizer, a backup requires a principal in super.users'
-        )
-      }
-      const values = settings()
-      const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
-        const { isCompacted, log } = topicSettings(configs, values)
-        const { deleteRetentionMs, segmentBytes } = log
-        const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
-        return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
-      })
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        clusterId: image.clusterId,
-        brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
-        topics,
-        records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : EMPTY
-      }
+  return handler(exportMetadataApi, async ({ includeRecords }, { access, session }) => {
+    if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
+      return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
     }
-  }
+    if (!(await isUpToDate())) return errorResponse('NOT_CONTROLLER', 'the metadata quorum has no leader')
+    // No other API discloses credentials, so "no authorizer" does not open this one to every user.
+    const superUsers = superUsersOf(settings()['super.users'])
+    if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
+      return errorResponse(
+        'CLUSTER_AUTHORIZATION_FAILED',
+        'without an authorizer, a backup requires a principal in super.users'
+      )
+    }
+    const values = settings()
+    const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
+      const { isCompacted, log } = topicSettings(configs, values)
+      const { deleteRetentionMs, segmentBytes } = log
+      const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
+      return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders }
+    })
+    return {
+      errorCode: Errors.NONE.code,
+      errorMessage: null,
+      clusterId: image.clusterId,
+      brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
+      topics,
+      records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : EMPTY
+    }
+  })
 }
 
 /** A backup fetches the records of remote segments, so it does not need their list, which can be very long. */
@@ -62,6 +59,6 @@ function hasSecrets(image: MetadataImage): boolean {
   return image.records().some(isSecret)
 }
 
-function errorResponse(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
+function errorResponse(error: ErrorName, errorMessage: string): ResponseOf<typeof exportMetadataApi> {
   return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: EMPTY }
 }

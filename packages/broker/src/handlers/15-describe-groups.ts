@@ -1,44 +1,29 @@
 // Handles DescribeGroups v0–6: shows the state and members of classic groups. v3: authorized operations. v4: instance
 // ids. v6: an unknown group is an error, not a dead group.
-import { type DescribeGroupsResponse, describeGroupsApi, type ErrorName, Errors, type Input } from '@streambus/protocol'
+import { describeGroupsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import type { HandlerOf } from './handler.ts'
+import { authorizedOperationsOf } from './authorized-operations.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const UNKNOWN_IS_ERROR_VERSION = 6
 
-type GroupResponse = Input<DescribeGroupsResponse>['groups'][number]
+type GroupResponse = ResponseOf<typeof describeGroupsApi>['groups'][number]
 
 export function describeGroupsHandler(services: Services<'groups' | 'clock'>): HandlerOf<typeof describeGroupsApi> {
   const { groups, clock } = services
-  return {
-    api: describeGroupsApi,
-    async handle({ groups: groupIds, includeAuthorizedOperations }, { apiVersion, access }) {
-      const operationsOf = (groupId: string): { authorizedOperations?: number } => {
-        if (apiVersion < 3) return {}
-        const isRequested = includeAuthorizedOperations
-        return {
-          authorizedOperations: isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
-        }
-      }
-      const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
-        if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return errorResponse(groupId, {
-            errorName: 'GROUP_AUTHORIZATION_FAILED',
-            state: '',
-            message: null,
-            apiVersion
-          })
-        }
-        const described = await describe(groups, groupId, apiVersion)
-        return described.errorCode === Errors.NONE.code ? { ...described, ...operationsOf(groupId) } : described
-      }
-      const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-      return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: described })
+  return handler(describeGroupsApi, async (request, { apiVersion, access }) => {
+    const { groups: groupIds, includeAuthorizedOperations } = request
+    const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
+      if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED')
+      const described = await describe(groups, groupId, apiVersion)
+      if (described.errorCode !== Errors.NONE.code || !includeAuthorizedOperations) return described
+      return { ...described, authorizedOperations: authorizedOperationsOf(access, 'GROUP', groupId) }
     }
-  }
+    const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: described })
+  })
 }
 
 async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupResponse> {
@@ -46,12 +31,12 @@ async function describe(groups: GroupCoordinator, groupId: string, apiVersion: n
   try {
     found = await groups.describe(groupId)
   } catch (error) {
-    return errorResponse(groupId, { errorName: errorNameOf(error), state: '', message: null, apiVersion })
+    return errorResponse(groupId, errorNameOf(error))
   }
   if (found === null) {
-    const isError = apiVersion >= UNKNOWN_IS_ERROR_VERSION
-    const errorName = isError ? 'GROUP_ID_NOT_FOUND' : 'NONE'
-    return errorResponse(groupId, { errorName, state: 'Dead', message: `Group ${groupId} not found.`, apiVersion })
+    const dead = { ...errorResponse(groupId, 'NONE'), groupState: 'Dead' }
+    if (apiVersion < UNKNOWN_IS_ERROR_VERSION) return dead
+    return { ...dead, errorCode: Errors.GROUP_ID_NOT_FOUND.code, errorMessage: `Group ${groupId} not found.` }
   }
   const { state, protocolType, protocol, members } = found
   return {
@@ -71,24 +56,6 @@ async function describe(groups: GroupCoordinator, groupId: string, apiVersion: n
   }
 }
 
-function errorResponse(
-  groupId: string,
-  fields: {
-    readonly errorName: ErrorName
-    readonly state: string
-    readonly message: string | null
-    readonly apiVersion: number
-  }
-): GroupResponse {
-  const errorCode = Errors[fields.errorName].code
-  const errorMessage = fields.apiVersion >= UNKNOWN_IS_ERROR_VERSION ? { errorMessage: fields.message } : {}
-  return {
-    errorCode,
-    ...errorMessage,
-    groupId,
-    groupState: fields.state,
-    protocolType: '',
-    protocolData: '',
-    members: []
-  }
+function errorResponse(groupId: string, errorName: ErrorName): GroupResponse {
+  return { errorCode: Errors[errorName].code, groupId, groupState: '', protocolType: '', protocolData: '', members: [] }
 }

@@ -3,34 +3,28 @@
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, listGroupsApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced } from './time-slicing.ts'
 
 export function listGroupsHandler({ groups, clock }: Services<'groups' | 'clock'>): HandlerOf<typeof listGroupsApi> {
-  return {
-    api: listGroupsApi,
-    async handle({ statesFilter, typesFilter }, { apiVersion: version, access }) {
-      const isState = filterOf(statesFilter)
-      const isType = filterOf(typesFilter)
-      try {
-        const found = await groups.list()
-        const mayDescribeAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
-        const isVisible = (groupId: string): boolean =>
-          mayDescribeAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
-        const matching = found.filter(
-          ({ groupId, state, type }) => isState(state) && isType(type) && isVisible(groupId)
-        )
-        const listed = matching.map(({ groupId, protocolType, state, type }) => {
-          return { groupId, protocolType, groupState: state, groupType: type }
-        })
-        const response = { errorCode: Errors.NONE.code, groups: listed }
-        return await encodeSliced(clock, listGroupsApi, version, response)
-      } catch (error) {
-        return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
-      }
+  return handler(listGroupsApi, async ({ statesFilter, typesFilter }, { apiVersion, access }) => {
+    const isState = filterOf(statesFilter)
+    const isType = filterOf(typesFilter)
+    try {
+      const found = await groups.list()
+      const mayDescribeAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
+      const isVisible = (groupId: string): boolean => mayDescribeAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
+      const matching = found.filter(({ groupId, state, type }) => isState(state) && isType(type) && isVisible(groupId))
+      const listed = matching.map(({ groupId, protocolType, state, type }) => {
+        return { groupId, protocolType, groupState: state, groupType: type }
+      })
+      const response = { errorCode: Errors.NONE.code, groups: listed }
+      return await encodeSliced(clock, listGroupsApi, apiVersion, response)
+    } catch (error) {
+      return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
     }
-  }
+  })
 }
 
 /** A case-insensitive filter. An empty list matches every value. */

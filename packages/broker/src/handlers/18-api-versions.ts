@@ -5,7 +5,7 @@
 // KIP-1191), transaction.version 2 the protocol of KIP-890.
 import { type ApiVersionsRequest, apiVersionsApi, Errors } from '@streambus/protocol'
 import { FEATURES, levelOf } from './features.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { AdvertisedRange } from './registry.ts'
 import type { Services } from './services.ts'
 
@@ -26,33 +26,30 @@ export interface ApiVersionsServices extends Services<'nodeId' | 'image' | 'vers
 
 export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typeof apiVersionsApi> {
   const { nodeId, image, ranges, versions, featuresEpoch } = services
-  return {
-    api: apiVersionsApi,
-    handle(request, context) {
-      if (context.apiVersion >= 3 && !isValid(request)) return { errorCode: Errors.INVALID_REQUEST.code, apiKeys: [] }
-      if (context.apiVersion >= 3) {
-        context.session.software = { name: request.clientSoftwareName, version: request.clientSoftwareVersion }
-      }
-      // As in Kafka, the ids are checked only after SASL authentication, when the Java client repeats this request.
-      const isChecked = request.clusterId !== null && context.session.authentication?.isPending !== true
-      if (isChecked && (request.clusterId !== image.clusterId || request.nodeId !== nodeId)) {
-        return { errorCode: Errors.REBOOTSTRAP_REQUIRED.code, apiKeys: [] }
-      }
-      const apiKeys = [...ranges()]
-      if (context.apiVersion < 3) return { errorCode: Errors.NONE.code, apiKeys }
-      const isZeroKnown = context.apiVersion >= MINIMUM_ZERO_VERSION
-      const levels = FEATURES.map(feature => ({ name: feature.name, level: levelOf(feature, versions()) }))
-      return {
-        errorCode: Errors.NONE.code,
-        apiKeys,
-        supportedFeatures: isZeroKnown ? FEATURES : FEATURES.filter(({ minVersion }) => minVersion > 0),
-        finalizedFeaturesEpoch: featuresEpoch(),
-        finalizedFeatures: levels
-          .filter(({ level }) => level > 0)
-          .map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level }))
-      }
+  return handler(apiVersionsApi, (request, context) => {
+    if (context.apiVersion >= 3 && !isValid(request)) return { errorCode: Errors.INVALID_REQUEST.code, apiKeys: [] }
+    if (context.apiVersion >= 3) {
+      context.session.software = { name: request.clientSoftwareName, version: request.clientSoftwareVersion }
     }
-  }
+    // As in Kafka, the ids are checked only after SASL authentication, when the Java client repeats this request.
+    const isChecked = request.clusterId !== null && context.session.authentication?.isPending !== true
+    if (isChecked && (request.clusterId !== image.clusterId || request.nodeId !== nodeId)) {
+      return { errorCode: Errors.REBOOTSTRAP_REQUIRED.code, apiKeys: [] }
+    }
+    const apiKeys = [...ranges()]
+    if (context.apiVersion < 3) return { errorCode: Errors.NONE.code, apiKeys }
+    const isZeroKnown = context.apiVersion >= MINIMUM_ZERO_VERSION
+    const levels = FEATURES.map(feature => ({ name: feature.name, level: levelOf(feature, versions()) }))
+    return {
+      errorCode: Errors.NONE.code,
+      apiKeys,
+      supportedFeatures: isZeroKnown ? FEATURES : FEATURES.filter(({ minVersion }) => minVersion > 0),
+      finalizedFeaturesEpoch: featuresEpoch(),
+      finalizedFeatures: levels
+        .filter(({ level }) => level > 0)
+        .map(({ name, level }) => ({ name, maxVersionLevel: level, minVersionLevel: level }))
+    }
+  })
 }
 
 /** A request must name the client software, and have either both ids or neither. */

@@ -3,21 +3,14 @@
 // settings. v7: the id.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import {
-  type CreateTopicsRequest,
-  type CreateTopicsResponse,
-  createTopicsApi,
-  Errors,
-  type Input,
-  ZERO_UUID
-} from '@streambus/protocol'
+import { type CreateTopicsRequest, createTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { ApiError, CreatedTopic, EarlierTopics, NewTopic } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { storedText } from './config-changes.ts'
 import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
-import type { HandlerOf, RequestContext } from './handler.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { batchesOf, encodeSliced, mapSequentially } from './time-slicing.ts'
 
@@ -29,56 +22,51 @@ const THROTTLED_SINCE = 6
 const TOPICS_PER_COMMAND = 200
 
 type TopicRequest = CreateTopicsRequest['topics'][number]
-type TopicEntries = readonly [TopicRequest, ...TopicRequest[]]
-type TopicResponse = Input<CreateTopicsResponse>['topics'][number]
+type TopicEntries = [TopicRequest, ...TopicRequest[]]
+type TopicResponse = ResponseOf<typeof createTopicsApi>['topics'][number]
 type ConfigResponse = NonNullable<TopicResponse['configs']>[number]
 
 /** A topic accepts records as soon as the response reports its creation. */
 export function createTopicsHandler(
   services: Services<'clock' | 'controller' | 'configs' | 'settings'>
 ): HandlerOf<typeof createTopicsApi> {
-  return {
-    api: createTopicsApi,
-    async handle({ topics, validateOnly }, context) {
-      const { controller, configs, clock } = services
-      const { access } = context
-      const configsOf = configDescriber(configs, context)
-      const mayCreateAny = access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)
-      const mayCreate = (name: string): boolean => mayCreateAny || access.isAllowed('CREATE', 'TOPIC', name)
-      const isWithinQuota = ({ name, partitionCount, assignments }: NewTopic): boolean => {
-        if (validateOnly || controller.image.topicByName(name) !== undefined) return true
-        const count = partitionCount === -1 ? services.settings()['num.partitions'] : partitionCount
-        return context.mayChange(assignments?.length ?? count, context.apiVersion >= THROTTLED_SINCE)
-      }
-      let before: EarlierTopics = { names: [], partitions: 0 }
-      const createBatch = async (requests: readonly TopicEntries[]): Promise<TopicResponse[]> => {
-        const newTopics = requests.map(entries => {
-          const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
-          return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : THROTTLED
-        })
-        const valid = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
-        const created = valid.length === 0 ? [] : await controller.createTopics(valid, { validateOnly, before })
-        before = withCreated(before, created)
-        const results = created.values()
-        return newTopics.map((newTopic, i) => {
-          const result = 'errorCode' in newTopic ? newTopic : (results.next().value as CreatedTopic)
-          if ('topic' in result) {
-            const described = describe(result.topic, { validateOnly, configsOf })
-            return access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', result.topic.name)
-              ? described
-              : withoutConfigs(described, context)
-          }
-          return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
-        })
-      }
-      const results = await mapSequentially(
-        clock,
-        batchesOf([...byName(topics).values()], TOPICS_PER_COMMAND),
-        createBatch
-      )
-      return encodeSliced(clock, createTopicsApi, context.apiVersion, { topics: results.flat() })
+  return handler(createTopicsApi, async ({ topics, validateOnly }, context) => {
+    const { controller, configs, clock } = services
+    const { access } = context
+    const configsOf = configDescriber(configs, context)
+    const mayCreateAny = access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)
+    const mayCreate = (name: string): boolean => mayCreateAny || access.isAllowed('CREATE', 'TOPIC', name)
+    const isWithinQuota = ({ name, partitionCount, assignments }: NewTopic): boolean => {
+      if (validateOnly || controller.image.topicByName(name) !== undefined) return true
+      const count = partitionCount === -1 ? services.settings()['num.partitions'] : partitionCount
+      return context.mayChange(assignments?.length ?? count, context.apiVersion >= THROTTLED_SINCE)
     }
-  }
+    let before: EarlierTopics = { names: [], partitions: 0 }
+    const createBatch = async (requests: readonly TopicEntries[]): Promise<TopicResponse[]> => {
+      const newTopics = requests.map(entries => {
+        const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
+        return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : THROTTLED
+      })
+      const valid = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
+      const created = valid.length === 0 ? [] : await controller.createTopics(valid, { validateOnly, before })
+      before = withCreated(before, created)
+      const results = created.values()
+      return newTopics.map((newTopic, i) => {
+        const result = 'errorCode' in newTopic ? newTopic : (results.next().value as CreatedTopic)
+        if ('topic' in result) {
+          const described = describe(result.topic, configsOf(result.topic), validateOnly)
+          return access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', result.topic.name)
+            ? described
+            : withoutConfigs(described, context)
+        }
+        return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
+      })
+    }
+    // No group of `groupBy` is empty.
+    const byName = Map.groupBy(topics, ({ name }) => name) as Map<string, TopicEntries>
+    const results = await mapSequentially(clock, batchesOf([...byName.values()], TOPICS_PER_COMMAND), createBatch)
+    return encodeSliced(clock, createTopicsApi, context.apiVersion, { topics: results.flat() })
+  })
 }
 
 /** The response for a created topic whose settings the client may not describe. */
@@ -95,16 +83,6 @@ function withCreated({ names, partitions }: EarlierTopics, created: readonly Cre
     names: [...names, ...topics.map(({ name }) => name)],
     partitions: topics.reduce((sum, topic) => sum + topic.partitions.length, partitions)
   }
-}
-
-function byName(topics: readonly TopicRequest[]): ReadonlyMap<string, TopicEntries> {
-  const requests = new Map<string, [TopicRequest, ...TopicRequest[]]>()
-  for (const topic of topics) {
-    const entries = requests.get(topic.name)
-    if (entries === undefined) requests.set(topic.name, [topic])
-    else entries.push(topic)
-  }
-  return requests
 }
 
 /** Parses the request's entries for one topic name. The controller does the remaining validation. */
@@ -143,13 +121,7 @@ function assignmentsOf(topic: TopicRequest): (readonly number[])[] | ApiError | 
   return replicas
 }
 
-function describe(
-  topic: TopicImage,
-  {
-    validateOnly,
-    configsOf
-  }: { readonly validateOnly: boolean; readonly configsOf: (topic: TopicImage) => ConfigResponse[] | null }
-): TopicResponse {
+function describe(topic: TopicImage, configs: ConfigResponse[] | null, validateOnly: boolean): TopicResponse {
   return {
     name: topic.name,
     // A topic that was only validated has no id.
@@ -158,7 +130,7 @@ function describe(
     errorMessage: null,
     numPartitions: topic.partitions.length,
     replicationFactor: topic.partitions[0]?.replicas.length ?? -1,
-    configs: configsOf(topic)
+    configs
   }
 }
 

@@ -2,12 +2,12 @@
 // name or id.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import { type DeleteTopicsResponse, deleteTopicsApi, Errors, type Input, ZERO_UUID } from '@streambus/protocol'
+import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { ApiError, Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { invalid, THROTTLED } from './errors.ts'
-import type { HandlerOf, RequestContext } from './handler.ts'
+import { invalid, THROTTLED, TOPIC_DENIED } from './errors.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
 
@@ -20,7 +20,7 @@ const NOT_CONFIRMED = {
   errorMessage: 'this broker does not know the topic, and no active controller confirms that its metadata is current'
 }
 
-type TopicResponse = Input<DeleteTopicsResponse>['responses'][number]
+type TopicResponse = ResponseOf<typeof deleteTopicsApi>['responses'][number]
 
 interface TopicRequest {
   readonly name: string | null
@@ -30,38 +30,33 @@ interface TopicRequest {
 export function deleteTopicsHandler(
   services: Services<'clock' | 'controller' | 'settings' | 'isUpToDate'>
 ): HandlerOf<typeof deleteTopicsApi> {
-  return {
-    api: deleteTopicsApi,
-    async handle(request, context) {
-      const targets =
-        context.apiVersion >= IDS_SINCE
-          ? request.topics
-          : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
-      if (!services.settings()['delete.topic.enable'])
-        return { responses: targets.map(target => ({ ...target, ...disabled(context) })) }
-      const { image } = services.controller
-      const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
-        name === null ? image.topicById(topicId) : image.topicByName(name)
-      // Clients treat an unknown topic as deleted, and this broker may have missed its creation. A name may also belong
-      // to a newer topic by now.
-      const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
-      const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
-      const found = targets.map(find)
-      const repeated = duplicateIndexes(targets, found)
-      const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
-        const failure = repeated.has(i) ? invalid('the topic appears twice in the request') : malformed(target)
-        if (failure !== null) return { ...target, ...failure }
-        const denied = authorizationError(context.access, target, found[i])
-        if (denied !== null) return denied
-        const count = found[i]?.partitions.length ?? 0
-        const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
-        return isWithinQuota
-          ? remove(services.controller, target, found[i], isMetadataCurrent)
-          : { ...target, ...THROTTLED }
-      }
-      return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
+  return handler(deleteTopicsApi, async (request, context) => {
+    const targets =
+      context.apiVersion >= IDS_SINCE ? request.topics : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
+    if (!services.settings()['delete.topic.enable'])
+      return { responses: targets.map(target => ({ ...target, ...disabled(context) })) }
+    const { image } = services.controller
+    const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
+      name === null ? image.topicById(topicId) : image.topicByName(name)
+    // Clients treat an unknown topic as deleted, and this broker may have missed its creation. A name may also belong
+    // to a newer topic by now.
+    const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
+    const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
+    const found = targets.map(find)
+    const repeated = duplicateIndexes(targets, found)
+    const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
+      const failure = repeated.has(i) ? invalid('the topic appears twice in the request') : malformed(target)
+      if (failure !== null) return { ...target, ...failure }
+      const denied = authorizationError(context.access, target, found[i])
+      if (denied !== null) return denied
+      const count = found[i]?.partitions.length ?? 0
+      const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
+      return isWithinQuota
+        ? remove(services.controller, target, found[i], isMetadataCurrent)
+        : { ...target, ...THROTTLED }
     }
-  }
+    return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
+  })
 }
 
 /** The indexes of the entries that refer to the same topic as another entry, by name or by id. */
@@ -92,12 +87,11 @@ function authorizationError(access: Access, target: TopicRequest, topic: TopicIm
   const name = topic?.name ?? target.name
   if (name === null || access.wouldAllow('DELETE', 'CLUSTER', CLUSTER_NAME)) return null
   if (access.isAllowed('DELETE', 'TOPIC', name)) return null
-  const failure = { errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, errorMessage: 'Topic authorization failed.' }
   const mayDescribe = access.wouldAllow('DESCRIBE', 'TOPIC', name)
   // A client with the Describe permission may learn that the topic does not exist.
   if (topic === undefined && mayDescribe) return null
   const isNameVisible = target.name !== null || mayDescribe
-  return { name: isNameVisible ? name : null, topicId: target.topicId, ...failure }
+  return { name: isNameVisible ? name : null, topicId: target.topicId, ...TOPIC_DENIED }
 }
 
 async function remove(

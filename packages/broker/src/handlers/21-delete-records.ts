@@ -2,26 +2,19 @@
 // offset −1 is the high watermark. Responds when every replica that can be elected has the new log start (KIP-107).
 import { type Clock, DiskError, type DiskWork } from '@streambus/base'
 import { runInLockstep } from '@streambus/base/scheduling'
-import {
-  type DeleteRecordsRequest,
-  type DeleteRecordsResponse,
-  deleteRecordsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { type DeleteRecordsRequest, deleteRecordsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
 import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
-import type { Handler } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
 const NO_WATERMARK = -1
 const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number]
-type PartitionResponse = Input<DeleteRecordsResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof deleteRecordsApi>['topics'][number]['partitions'][number]
 
 export interface DeleteRecordsDependencies {
   readonly clock: Clock
@@ -39,50 +32,45 @@ interface Trim {
   error?: ErrorName | undefined
 }
 
-export function deleteRecordsHandler(
-  dependencies: DeleteRecordsDependencies
-): Handler<DeleteRecordsRequest, DeleteRecordsResponse> {
-  return {
-    api: deleteRecordsApi,
-    async handle(request, { access }) {
-      const { clock } = dependencies
-      const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
-      const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
-      const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
-      const uncommitted = (await wait) ?? NO_PARTITIONS
-      const trims = trimsOf(dependencies, allowed, uncommitted)
-      if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
-      const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
-      const replicating: Promise<void>[] = []
-      const unconfirmed: UnconfirmedResponse[] = []
-      function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
-        const { name, partitions } = topics[topic] as (typeof topics)[number]
-        const leader = dependencies.partitions.leader(name, part.partitionIndex)
-        const trim = trims.get(part)
-        const offset = trim?.offset ?? part.offset
-        const response = yield* deleteFromPartition(
-          trim?.error ?? leader,
-          { ...part, offset },
-          uncommitted,
-          dependencies.isOnlyCompacted(name)
-        )
-        if (trim !== undefined && trim.error === undefined)
-          trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
-        partitions[at] = response
-        if (typeof leader === 'string' || leader.inSync === null) return
-        if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
-        if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
-      }
-      const deletions = request.topics.flatMap((requested, topic) => {
-        if (allowed.has(requested)) return requested.partitions.map((part, at) => deletion(topic, at, part))
-        topics[topic]?.partitions.push(...requested.partitions.map(unauthorized))
-        return []
-      })
-      await runInLockstep(clock, deletions)
-      await Promise.all([...replicating, confirmLeaders(unconfirmed)])
-      return { topics }
+export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): HandlerOf<typeof deleteRecordsApi> {
+  return handler(deleteRecordsApi, async (request, { access }) => {
+    const { clock } = dependencies
+    const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
+    const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
+    const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
+    const uncommitted = (await wait) ?? NO_PARTITIONS
+    const trims = trimsOf(dependencies, allowed, uncommitted)
+    if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
+    const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
+    const replicating: Promise<void>[] = []
+    const unconfirmed: UnconfirmedResponse[] = []
+    function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
+      const { name, partitions } = topics[topic] as (typeof topics)[number]
+      const leader = dependencies.partitions.leader(name, part.partitionIndex)
+      const trim = trims.get(part)
+      const offset = trim?.offset ?? part.offset
+      const response = yield* deleteFromPartition(
+        trim?.error ?? leader,
+        { ...part, offset },
+        uncommitted,
+        dependencies.isOnlyCompacted(name)
+      )
+      if (trim !== undefined && trim.error === undefined)
+        trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
+      partitions[at] = response
+      if (typeof leader === 'string' || leader.inSync === null) return
+      if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
+      if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
     }
-  }
+    const deletions = request.topics.flatMap((requested, topic) => {
+      if (allowed.has(requested)) return requested.partitions.map((part, at) => deletion(topic, at, part))
+      topics[topic]?.partitions.push(...requested.partitions.map(unauthorized))
+      return []
+    })
+    await runInLockstep(clock, deletions)
+    await Promise.all([...replicating, confirmLeaders(unconfirmed)])
+    return { topics }
+  })
 }
 
 /** The partitions to wait for: records that were acknowledged with acks=1 can be deleted once they are committed. */

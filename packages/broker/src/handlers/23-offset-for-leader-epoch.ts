@@ -1,25 +1,18 @@
-// Handles OffsetForLeaderEpoch v2–4: tells clients where a leader epoch ended, so that they notice lost records. Needs
+// Handles OffsetForLeaderEpoch v2–4: returns a leader epoch's end offset, so that clients detect truncation. Needs
 // no more than Describe; v3 adds the replica id, which only followers set.
-import {
-  type ErrorName,
-  Errors,
-  type Input,
-  type OffsetForLeaderEpochRequest,
-  type OffsetForLeaderEpochResponse,
-  offsetForLeaderEpochApi
-} from '@streambus/protocol'
+import { type ErrorName, Errors, type OffsetForLeaderEpochRequest, offsetForLeaderEpochApi } from '@streambus/protocol'
 import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 /** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */
 const REMOTE_WAIT_MS = 1_000
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]
-type PartitionResponse = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof offsetForLeaderEpochApi>['topics'][number]['partitions'][number]
 
 /** Clients use the end offset of an epoch to detect log truncation (KIP-101, KIP-320). */
 export function offsetForLeaderEpochHandler(
@@ -42,31 +35,28 @@ export function offsetForLeaderEpochHandler(
     if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmed.push({ leader, response })
     return response
   }
-  return {
-    api: offsetForLeaderEpochApi,
-    handle(request, { access }) {
-      const unconfirmed: UnconfirmedResponse[] = []
-      const downloads: Promise<void>[] = []
-      const topics = request.topics.map(({ topic, partitions: parts }) => {
-        const partitions = parts.map((part, at): PartitionResponse => {
-          const attempt = (): PartitionResponse => lookUp(access, topic, part, unconfirmed)
-          try {
-            return attempt()
-          } catch (error) {
-            if (!(error instanceof RemoteMiss)) throw error
-            const loaded = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
-            downloads.push(loaded.then(result => void (partitions[at] = result), ignoreRemoteMiss))
-            return failed(part, 'KAFKA_STORAGE_ERROR')
-          }
-        })
-        return { topic, partitions }
+  return handler(offsetForLeaderEpochApi, (request, { access }) => {
+    const unconfirmed: UnconfirmedResponse[] = []
+    const downloads: Promise<void>[] = []
+    const topics = request.topics.map(({ topic, partitions: parts }) => {
+      const partitions = parts.map((part, at): PartitionResponse => {
+        const attempt = (): PartitionResponse => lookUp(access, topic, part, unconfirmed)
+        try {
+          return attempt()
+        } catch (error) {
+          if (!(error instanceof RemoteMiss)) throw error
+          const loaded = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
+          downloads.push(loaded.then(result => void (partitions[at] = result), ignoreRemoteMiss))
+          return failed(part, 'KAFKA_STORAGE_ERROR')
+        }
       })
-      if (unconfirmed.length + downloads.length === 0) return { topics }
-      return Promise.all(downloads)
-        .then(() => confirmLeaders(unconfirmed))
-        .then(() => ({ topics }))
-    }
-  }
+      return { topic, partitions }
+    })
+    if (unconfirmed.length + downloads.length === 0) return { topics }
+    return Promise.all(downloads)
+      .then(() => confirmLeaders(unconfirmed))
+      .then(() => ({ topics }))
+  })
 }
 
 function failed({ partition }: PartitionRequest, error: ErrorName): PartitionResponse {

@@ -2,7 +2,7 @@
 // producer gets a new epoch for its next transaction (KIP-890).
 import { Errors, endTxnApi } from '@streambus/protocol'
 import { transactionErrorOf } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import type { Services } from './services.ts'
 
 const FENCED_VERSION = 2
@@ -10,25 +10,22 @@ const EPOCH_VERSION = 5
 
 /** Responds once the decision is committed to the transaction log. The markers are written afterwards. */
 export function endTxnHandler({ transactions }: Services<'transactions'>): HandlerOf<typeof endTxnApi> {
-  return {
-    api: endTxnApi,
-    pipelined: true,
-    async handle({ transactionalId, producerId, producerEpoch, committed }, { apiVersion, access }) {
-      if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
-        return { throttleTimeMs: 0, errorCode: Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code }
-      }
-      try {
-        const producer = { producerId, producerEpoch }
-        if (apiVersion >= EPOCH_VERSION) {
-          const next = await transactions.coordinator.endWithEpoch(transactionalId, producer, committed)
-          return { throttleTimeMs: 0, errorCode: Errors.NONE.code, ...next }
-        }
-        await transactions.coordinator.end(transactionalId, producer, committed)
-        return { throttleTimeMs: 0, errorCode: Errors.NONE.code }
-      } catch (error) {
-        const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
-        return { throttleTimeMs: 0, errorCode: Errors[errorName].code }
-      }
+  return pipelinedHandler(endTxnApi, async (request, { apiVersion, access }) => {
+    const { transactionalId, producerId, producerEpoch, committed } = request
+    if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+      return { throttleTimeMs: 0, errorCode: Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code }
     }
-  }
+    try {
+      const producer = { producerId, producerEpoch }
+      if (apiVersion >= EPOCH_VERSION) {
+        const next = await transactions.coordinator.endWithEpoch(transactionalId, producer, committed)
+        return { throttleTimeMs: 0, errorCode: Errors.NONE.code, ...next }
+      }
+      await transactions.coordinator.end(transactionalId, producer, committed)
+      return { throttleTimeMs: 0, errorCode: Errors.NONE.code }
+    } catch (error) {
+      const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
+      return { throttleTimeMs: 0, errorCode: Errors[errorName].code }
+    }
+  })
 }

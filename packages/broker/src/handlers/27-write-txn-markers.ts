@@ -3,18 +3,11 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { DiskError } from '@streambus/base'
-import {
-  type ErrorName,
-  Errors,
-  type Input,
-  type WriteTxnMarkersRequest,
-  type WriteTxnMarkersResponse,
-  writeTxnMarkersApi
-} from '@streambus/protocol'
+import { type ErrorName, Errors, type WriteTxnMarkersRequest, writeTxnMarkersApi } from '@streambus/protocol'
 import { AppendError } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'
 
@@ -24,24 +17,20 @@ type Marker = WriteTxnMarkersRequest['markers'][number]
 type WriteTxnMarkersServices = Services<'clock' | 'partitions' | 'transactions'>
 
 export function writeTxnMarkersHandler(services: WriteTxnMarkersServices): HandlerOf<typeof writeTxnMarkersApi> {
-  return {
-    api: writeTxnMarkersApi,
-    async handle(request, { access }) {
-      const isAllowed =
-        access.wouldAllow('ALTER', 'CLUSTER', CLUSTER_NAME) ||
-        access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
-      const writes = request.markers.flatMap(marker =>
-        marker.topics.flatMap(({ name: topic, partitionIndexes }) =>
-          partitionIndexes.map(index => ({ marker, partition: { topic, index } }))
-        )
+  return handler(writeTxnMarkersApi, async (request, { access }) => {
+    const isAllowed =
+      access.wouldAllow('ALTER', 'CLUSTER', CLUSTER_NAME) || access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
+    const writes = request.markers.flatMap(marker =>
+      marker.topics.flatMap(({ name: topic, partitionIndexes }) =>
+        partitionIndexes.map(index => ({ marker, partition: { topic, index } }))
       )
-      const results = await mapConcurrently(services.clock, writes, async ({ marker, partition }) => {
-        const error = isAllowed ? await write(services, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
-        return { ...partition, producerId: marker.producerId, error }
-      })
-      return { markers: byProducer(results) }
-    }
-  }
+    )
+    const results = await mapConcurrently(services.clock, writes, async ({ marker, partition }) => {
+      const error = isAllowed ? await write(services, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
+      return { ...partition, producerId: marker.producerId, error }
+    })
+    return { markers: byProducer(results) }
+  })
 }
 
 async function write(
@@ -67,7 +56,7 @@ async function write(
 /** One entry for each producer, as in Kafka: clients look it up by the id. */
 function byProducer(
   results: readonly (TopicPartition & { readonly producerId: number; readonly error: ErrorName })[]
-): Input<WriteTxnMarkersResponse>['markers'] {
+): ResponseOf<typeof writeTxnMarkersApi>['markers'] {
   const producers = new Map<number, Map<string, Map<number, ErrorName>>>()
   for (const { producerId, topic, index, error } of results) {
     const topics = producers.get(producerId) ?? new Map<string, Map<number, ErrorName>>()

@@ -5,7 +5,7 @@ import { type ErrorName, type TxnOffsetCommitRequest, txnOffsetCommitApi } from 
 import type { PartitionCommit } from '../coordinator/group/offsets/offset-metadata-manager.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import { parseCommits } from './offset-commits.ts'
 import type { Services } from './services.ts'
 import { verifyWithCoordinator } from './transaction-start.ts'
@@ -18,22 +18,18 @@ const STALE_EPOCH_VERSION = 6
 type TxnOffsetCommitServices = Services<'groups' | 'transactions' | 'image'>
 
 export function txnOffsetCommitHandler(services: TxnOffsetCommitServices): HandlerOf<typeof txnOffsetCommitApi> {
-  return {
-    api: txnOffsetCommitApi,
-    pipelined: true,
-    async handle(request, { apiVersion, access }) {
-      const { image } = services
-      const isById = apiVersion >= TOPIC_ID_VERSION
-      const requestError = authorizationError(access, request)
-      const { commits, topics, setErrors } = parseCommits(request.topics, { image, access, isById, requestError })
-      const isAllRejected = commits.length === 0 && topics.length > 0
-      if (!isAllRejected) {
-        const errors = await commitAll(services, request, { commits, apiVersion })
-        setErrors(errors.map(error => errorForVersion(error, apiVersion)))
-      }
-      return { throttleTimeMs: 0, topics }
+  return pipelinedHandler(txnOffsetCommitApi, async (request, { apiVersion, access }) => {
+    const { image } = services
+    const isById = apiVersion >= TOPIC_ID_VERSION
+    const requestError = authorizationError(access, request)
+    const { commits, topics, setErrors } = parseCommits(request.topics, { image, access, isById, requestError })
+    const isAllRejected = commits.length === 0 && topics.length > 0
+    if (!isAllRejected) {
+      const errors = await commitAll(services, request, { commits, apiVersion })
+      setErrors(errors.map(error => errorForVersion(error, apiVersion)))
     }
-  }
+    return { throttleTimeMs: 0, topics }
+  })
 }
 
 function authorizationError(access: Access, { transactionalId, groupId }: TxnOffsetCommitRequest): ErrorName | null {

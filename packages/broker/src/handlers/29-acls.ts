@@ -1,8 +1,8 @@
 // Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
 // access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
 
-import type { AclRule } from '@streambus/admin/acl'
 import {
+  type AclRule,
   CLUSTER_NAME,
   OPERATION_CODES,
   PATTERN_CODES,
@@ -15,16 +15,14 @@ import {
   type CreateAclsRequest,
   createAclsApi,
   type DescribeAclsRequest,
-  type DescribeAclsResponse,
   deleteAclsApi,
   describeAclsApi,
-  Errors,
-  type Input
+  Errors
 } from '@streambus/protocol'
 import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
 import type { ApiError } from '../controller/controller.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
-import type { HandlerOf, RequestContext } from './handler.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 type AclServices = Services<'controller' | 'hasAuthorizer'>
@@ -38,44 +36,35 @@ function requestError({ hasAuthorizer }: AclServices, { access }: RequestContext
 }
 
 export function describeAclsHandler(services: AclServices): HandlerOf<typeof describeAclsApi> {
-  return {
-    api: describeAclsApi,
-    handle(request, context) {
-      const error = requestError(services, context, 'DESCRIBE')
-      if (error !== null) return { ...error, resources: [] }
-      const filter = filterOf(request)
-      if (typeof filter !== 'function') return { ...filter, resources: [] }
-      const rules = [...services.controller.image.acls.all()].filter(filter)
-      return { errorCode: Errors.NONE.code, errorMessage: null, resources: byResource(rules) }
-    }
-  }
+  return handler(describeAclsApi, (request, context) => {
+    const error = requestError(services, context, 'DESCRIBE')
+    if (error !== null) return { ...error, resources: [] }
+    const filter = filterOf(request)
+    if (typeof filter !== 'function') return { ...filter, resources: [] }
+    const rules = [...services.controller.image.acls.all()].filter(filter)
+    return { errorCode: Errors.NONE.code, errorMessage: null, resources: byResource(rules) }
+  })
 }
 
 export function createAclsHandler(services: AclServices): HandlerOf<typeof createAclsApi> {
-  return {
-    api: createAclsApi,
-    async handle({ creations }, context) {
-      const error = requestError(services, context, 'ALTER')
-      if (error !== null) return { results: creations.map(() => error) }
-      return { results: (await createAcls(services.controller, creations.map(ruleOf))).map(resultFields) }
-    }
-  }
+  return handler(createAclsApi, async ({ creations }, context) => {
+    const error = requestError(services, context, 'ALTER')
+    if (error !== null) return { results: creations.map(() => error) }
+    return { results: (await createAcls(services.controller, creations.map(ruleOf))).map(resultFields) }
+  })
 }
 
 export function deleteAclsHandler(services: AclServices): HandlerOf<typeof deleteAclsApi> {
-  return {
-    api: deleteAclsApi,
-    async handle({ filters }, context) {
-      const error = requestError(services, context, 'ALTER')
-      if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
-      const deleted = await deleteAcls(services.controller, filters.map(filterOf))
-      const filterResults = deleted.map(({ rules, ...result }) => ({
-        ...resultFields(result),
-        matchingAcls: rules.map(rule => ({ ...NO_ERROR, ...resourceOf(rule), ...entryOf(rule) }))
-      }))
-      return { filterResults }
-    }
-  }
+  return handler(deleteAclsApi, async ({ filters }, context) => {
+    const error = requestError(services, context, 'ALTER')
+    if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
+    const deleted = await deleteAcls(services.controller, filters.map(filterOf))
+    const filterResults = deleted.map(({ rules, ...result }) => ({
+      ...resultFields(result),
+      matchingAcls: rules.map(rule => ({ ...NO_ERROR, ...resourceOf(rule), ...entryOf(rule) }))
+    }))
+    return { filterResults }
+  })
 }
 
 function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | ApiError {
@@ -112,7 +101,7 @@ function entryOf({ principal, host, operation, permission }: AclRule) {
   return { principal, host, operation: OPERATION_CODES[operation], permissionType: PERMISSION_CODES[permission] }
 }
 
-type ResourceResponse = Input<DescribeAclsResponse>['resources'][number]
+type ResourceResponse = ResponseOf<typeof describeAclsApi>['resources'][number]
 
 function byResource(rules: readonly AclRule[]): ResourceResponse[] {
   const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceResponse['acls'][number][] }>()

@@ -1,18 +1,13 @@
 // Handles DescribeConfigs v1–4: shows the settings of topics, brokers and groups. v1: sources and synonyms. v3: types
 // and documentation.
-import {
-  type DescribeConfigsRequest,
-  type DescribeConfigsResponse,
-  describeConfigsApi,
-  type Input
-} from '@streambus/protocol'
+import { type DescribeConfigsRequest, describeConfigsApi } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
 import { ConfigSource } from '../config/dynamic.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import { describeSettings, STRING_TYPE } from './config-catalogue.ts'
 import { type ConfigTarget, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import { invalid, NO_ERROR } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
@@ -21,35 +16,32 @@ const RESOURCES_MAX = 10_000
 const PROTOCOL_VERSION = { name: 'inter.broker.protocol.version', value: '4.0-IV3' } as const
 
 type ResourceRequest = DescribeConfigsRequest['resources'][number]
-type ResourceResponse = Input<DescribeConfigsResponse>['results'][number]
+type ResourceResponse = ResponseOf<typeof describeConfigsApi>['results'][number]
 type ConfigResponse = ResourceResponse['configs'][number]
 
 type DescribeConfigsServices = Services<'clock' | 'nodeId' | 'image' | 'configs'>
 
 export function describeConfigsHandler(services: DescribeConfigsServices): HandlerOf<typeof describeConfigsApi> {
-  return {
-    api: describeConfigsApi,
-    async handle(request, { apiVersion: version, access }) {
-      const { resources } = request
-      const { clock, image, nodeId } = services
-      // Duplicates would let a small request cause an unbounded response.
-      const repeated = repeatedResources(resources)
-      const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
-        const { resourceType, resourceName } = resource
-        const named = { resourceType, resourceName }
-        const target = repeated.has(resourceKey(resource))
-          ? invalid('the resource appears twice in the request')
-          : i >= RESOURCES_MAX
-            ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
-            : resolveResource(resource, { image, nodeId, access, operation: 'DESCRIBE_CONFIGS' })
-        if ('errorCode' in target) return { ...named, ...target, configs: [] }
-        const rows = requestedRows(rowsFor(services, target), resource)
-        return { ...named, ...NO_ERROR, configs: rows.map(row => configResponse(row, request)) }
-      }
-      const results = await mapSequentially(clock, resources.entries(), describeResource)
-      return encodeSliced(clock, describeConfigsApi, version, { results })
+  return handler(describeConfigsApi, async (request, { apiVersion, access }) => {
+    const { resources } = request
+    const { clock, image, nodeId } = services
+    // Duplicates would let a small request cause an unbounded response.
+    const repeated = repeatedResources(resources)
+    const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
+      const { resourceType, resourceName } = resource
+      const named = { resourceType, resourceName }
+      const target = repeated.has(resourceKey(resource))
+        ? invalid('the resource appears twice in the request')
+        : i >= RESOURCES_MAX
+          ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
+          : resolveResource(resource, { image, nodeId, access, operation: 'DESCRIBE_CONFIGS' })
+      if ('errorCode' in target) return { ...named, ...target, configs: [] }
+      const rows = requestedRows(rowsFor(services, target), resource)
+      return { ...named, ...NO_ERROR, configs: rows.map(row => configResponse(row, request)) }
     }
-  }
+    const results = await mapSequentially(clock, resources.entries(), describeResource)
+    return encodeSliced(clock, describeConfigsApi, apiVersion, { results })
+  })
 }
 
 function rowsFor(

@@ -3,17 +3,14 @@ import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
 import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
 import { invalid } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 
 type ResourceRequest = AlterConfigsRequest['resources'][number]
 
 export function alterConfigsHandler(services: AlterConfigsServices): HandlerOf<typeof alterConfigsApi> {
-  return {
-    api: alterConfigsApi,
-    async handle(request, { access }) {
-      return { responses: await alterResources({ ...services, access }, request, replacementOf) }
-    }
-  }
+  return handler(alterConfigsApi, async (request, { access }) => {
+    return { responses: await alterResources({ ...services, access }, request, replacementOf) }
+  })
 }
 
 function replacementOf({

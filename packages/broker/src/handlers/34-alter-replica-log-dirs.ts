@@ -2,36 +2,33 @@
 import { resolve } from 'node:path'
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { type AlterReplicaLogDirsRequest, alterReplicaLogDirsApi, type ErrorName, Errors } from '@streambus/protocol'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 export function alterReplicaLogDirsHandler(
   services: Services<'mover' | 'directories' | 'logDirs'>
 ): HandlerOf<typeof alterReplicaLogDirsApi> {
   const { mover, directories, logDirs } = services
-  return {
-    api: alterReplicaLogDirsApi,
-    async handle(request, { access }) {
-      const isAllowed = access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)
-      const online = new Map(directories.map(directory => [resolve(directory.path), directory]))
-      const configured = new Set(logDirs().map(({ path }) => path))
-      const move = (topic: string, index: number, path: string): ErrorName => {
-        if (!isAllowed) return 'CLUSTER_AUTHORIZATION_FAILED'
-        const target = online.get(path)
-        if (target !== undefined) return mover.move(topic, index, target) ?? 'NONE'
-        return configured.has(path) ? 'KAFKA_STORAGE_ERROR' : 'LOG_DIR_NOT_FOUND'
-      }
-      const results = Array.from(targetsOf(request), ([topicName, paths]) => ({
-        topicName,
-        partitions: Array.from(paths, ([partitionIndex, path]) => ({
-          partitionIndex,
-          errorCode: Errors[move(topicName, partitionIndex, path)].code
-        }))
-      }))
-      await mover.sync()
-      return { results }
+  return handler(alterReplicaLogDirsApi, async (request, { access }) => {
+    const isAllowed = access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)
+    const online = new Map(directories.map(directory => [resolve(directory.path), directory]))
+    const configured = new Set(logDirs().map(({ path }) => path))
+    const move = (topic: string, index: number, path: string): ErrorName => {
+      if (!isAllowed) return 'CLUSTER_AUTHORIZATION_FAILED'
+      const target = online.get(path)
+      if (target !== undefined) return mover.move(topic, index, target) ?? 'NONE'
+      return configured.has(path) ? 'KAFKA_STORAGE_ERROR' : 'LOG_DIR_NOT_FOUND'
     }
-  }
+    const results = Array.from(targetsOf(request), ([topicName, paths]) => ({
+      topicName,
+      partitions: Array.from(paths, ([partitionIndex, path]) => ({
+        partitionIndex,
+        errorCode: Errors[move(topicName, partitionIndex, path)].code
+      }))
+    }))
+    await mover.sync()
+    return { results }
+  })
 }
 
 /** The target directory of each topic and partition. As in Kafka, the last entry for a partition wins. */

@@ -2,32 +2,23 @@
 // error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import {
-  type DescribeLogDirsRequest,
-  type DescribeLogDirsResponse,
-  describeLogDirsApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import type { HandlerOf } from './handler.ts'
+import { type DescribeLogDirsRequest, describeLogDirsApi, Errors } from '@streambus/protocol'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { LogDirPartition, Services } from './services.ts'
 
-type TopicResponse = Input<DescribeLogDirsResponse>['results'][number]['topics'][number]
+type TopicResponse = ResponseOf<typeof describeLogDirsApi>['results'][number]['topics'][number]
 
 export function describeLogDirsHandler(services: Services<'logDirs'>): HandlerOf<typeof describeLogDirsApi> {
-  return {
-    api: describeLogDirsApi,
-    handle(request, { access }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
-      }
-      const isRequested = filterOf(request)
-      const results = services.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
-        return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isRequested)) }
-      })
-      return { results }
+  return handler(describeLogDirsApi, (request, { access }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
     }
-  }
+    const isRequested = filterOf(request)
+    const results = services.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
+      return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isRequested)) }
+    })
+    return { results }
+  })
 }
 
 /** Null topics mean all. */

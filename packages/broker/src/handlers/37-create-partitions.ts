@@ -1,14 +1,8 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
-import {
-  type CreatePartitionsRequest,
-  type CreatePartitionsResponse,
-  createPartitionsApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { type CreatePartitionsRequest, createPartitionsApi, Errors } from '@streambus/protocol'
 import { type ApiError, type Commands, PARTITIONS_PER_REQUEST_MAX } from '../controller/controller.ts'
 import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
 
@@ -16,35 +10,32 @@ import { mapSequentially } from './time-slicing.ts'
 const THROTTLED_SINCE = 3
 
 type TopicRequest = CreatePartitionsRequest['topics'][number]
-type TopicResponse = Input<CreatePartitionsResponse>['results'][number]
+type TopicResponse = ResponseOf<typeof createPartitionsApi>['results'][number]
 
 export function createPartitionsHandler(
   services: Services<'controller' | 'clock'>
 ): HandlerOf<typeof createPartitionsApi> {
   const { controller, clock } = services
-  return {
-    api: createPartitionsApi,
-    async handle({ topics, validateOnly }, context) {
-      const errors = validateRequest(controller, topics)
-      const errorOf = ({ name, count }: TopicRequest): ApiError | undefined => {
-        const error =
-          errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
-        const added = count - (controller.image.topicByName(name)?.partitions.length ?? count)
-        if (error !== undefined || validateOnly || added <= 0) return error
-        return context.mayChange(added, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
-      }
-      const addPartitions = async (topic: TopicRequest): Promise<TopicResponse> => {
-        const { name, count, assignments } = topic
-        const replicas = assignments?.map(({ brokerIds }) => brokerIds) ?? null
-        const { errorCode, errorMessage } =
-          errorOf(topic) ??
-          (await controller.createPartitions({ name, partitionCount: count, assignments: replicas, validateOnly }))
-        return { name, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
-      }
-      const distinct = new Map(topics.map(topic => [topic.name, topic])).values()
-      return { results: await mapSequentially(clock, distinct, addPartitions) }
+  return handler(createPartitionsApi, async ({ topics, validateOnly }, context) => {
+    const errors = validateRequest(controller, topics)
+    const errorOf = ({ name, count }: TopicRequest): ApiError | undefined => {
+      const error =
+        errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
+      const added = count - (controller.image.topicByName(name)?.partitions.length ?? count)
+      if (error !== undefined || validateOnly || added <= 0) return error
+      return context.mayChange(added, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
     }
-  }
+    const addPartitions = async (topic: TopicRequest): Promise<TopicResponse> => {
+      const { name, count, assignments } = topic
+      const replicas = assignments?.map(({ brokerIds }) => brokerIds) ?? null
+      const { errorCode, errorMessage } =
+        errorOf(topic) ??
+        (await controller.createPartitions({ name, partitionCount: count, assignments: replicas, validateOnly }))
+      return { name, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
+    }
+    const distinct = new Map(topics.map(topic => [topic.name, topic])).values()
+    return { results: await mapSequentially(clock, distinct, addPartitions) }
+  })
 }
 
 /** Finds the topics that appear twice, or that exceed the request's limit on new partitions. */

@@ -1,7 +1,7 @@
 // Handles DeleteGroups v0–3: deletes groups that have no members, together with their offsets. v3: error messages.
 import { deleteGroupsApi } from '@streambus/protocol'
 import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'
 
@@ -15,12 +15,9 @@ export function deleteGroupsHandler(services: Services<'groups' | 'clock'>): Han
       return { groupId, ...coordinatorErrorFields(error) }
     }
   }
-  return {
-    api: deleteGroupsApi,
-    async handle({ groupsNames }, { access }) {
-      const deleteIfAllowed = (groupId: string) =>
-        access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
-      return { results: await mapConcurrently(clock, [...new Set(groupsNames)], deleteIfAllowed) }
-    }
-  }
+  return handler(deleteGroupsApi, async ({ groupsNames }, { access }) => {
+    const deleteIfAllowed = (groupId: string) =>
+      access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
+    return { results: await mapConcurrently(clock, [...new Set(groupsNames)], deleteIfAllowed) }
+  })
 }

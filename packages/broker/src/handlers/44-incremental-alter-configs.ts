@@ -3,7 +3,7 @@ import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from 
 import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
 import { invalid } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 
 /** Indexed by the operation's code in the request. */
 const OPERATIONS = ['set', 'delete', 'append', 'subtract'] as const
@@ -13,12 +13,9 @@ type ResourceRequest = IncrementalAlterConfigsRequest['resources'][number]
 export function incrementalAlterConfigsHandler(
   services: AlterConfigsServices
 ): HandlerOf<typeof incrementalAlterConfigsApi> {
-  return {
-    api: incrementalAlterConfigsApi,
-    async handle(request, { access }) {
-      return { responses: await alterResources({ ...services, access }, request, changeOf) }
-    }
-  }
+  return handler(incrementalAlterConfigsApi, async (request, { access }) => {
+    return { responses: await alterResources({ ...services, access }, request, changeOf) }
+  })
 }
 
 function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError {

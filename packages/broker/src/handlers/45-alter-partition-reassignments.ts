@@ -5,7 +5,7 @@ import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
 import type { Reassignment } from '../controller/cluster-commands.ts'
 import { originalReplicas } from '../controller/reassignment.ts'
 import { type ErrorFields, partitionErrorFields, standardError } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 export function alterPartitionReassignmentsHandler(
@@ -21,36 +21,28 @@ export function alterPartitionReassignmentsHandler(
     const errorMessage = `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the request does not allow`
     return { errorCode: Errors.INVALID_REPLICATION_FACTOR.code, errorMessage }
   }
-  return {
-    api: alterPartitionReassignmentsApi,
-    async handle({ topics, allowReplicationFactorChange }, { access }) {
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
-      }
-      const requested = topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex: index, replicas }) => {
-          return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
-        })
-      )
-      const problems = requested.map(({ reassignment }) =>
-        allowReplicationFactorChange ? null : replicationFactorError(reassignment)
-      )
-      const valid = requested.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
-      const errors = (await cluster.reassign(valid)).values()
-      const results = requested.map(({ topic, reassignment }, i) => {
-        return {
-          topic,
-          response: {
-            partitionIndex: reassignment.index,
-            ...(problems[i] ?? partitionErrorFields(errors.next().value))
-          }
-        }
-      })
-      const byTopic = Map.groupBy(results, ({ topic }) => topic)
-      const responses = Array.from(byTopic, ([name, entries]) => {
-        return { name, partitions: entries.map(({ response }) => response) }
-      })
-      return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }
+  return handler(alterPartitionReassignmentsApi, async ({ topics, allowReplicationFactorChange }, { access }) => {
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
+      return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
     }
-  }
+    const requested = topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex: index, replicas }) => {
+        return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
+      })
+    )
+    const problems = requested.map(({ reassignment }) =>
+      allowReplicationFactorChange ? null : replicationFactorError(reassignment)
+    )
+    const valid = requested.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
+    const errors = (await cluster.reassign(valid)).values()
+    const results = requested.map(({ topic, reassignment }, i) => {
+      const error = problems[i] ?? partitionErrorFields(errors.next().value)
+      return { topic, response: { partitionIndex: reassignment.index, ...error } }
+    })
+    const byTopic = Map.groupBy(results, ({ topic }) => topic)
+    const responses = Array.from(byTopic, ([name, entries]) => {
+      return { name, partitions: entries.map(({ response }) => response) }
+    })
+    return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }
+  })
 }

@@ -5,7 +5,7 @@ import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
 import { isReassigning } from '../controller/reassignment.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { standardError } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 export function listPartitionReassignmentsHandler({
@@ -18,20 +18,17 @@ export function listPartitionReassignmentsHandler({
       ? []
       : [{ name: topic.name, partitions: partitions.map(describeReassignment) }]
   }
-  return {
-    api: listPartitionReassignmentsApi,
-    handle({ topics }, { access }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), topics: [] }
-      }
-      const ongoing =
-        topics?.flatMap(({ name, partitionIndexes }) => {
-          const requested = new Set(partitionIndexes)
-          return reassignmentsOf(image.topicByName(name), index => requested.has(index))
-        }) ?? [...image.topics()].flatMap(topic => reassignmentsOf(topic, () => true))
-      return { errorCode: Errors.NONE.code, errorMessage: null, topics: ongoing }
+  return handler(listPartitionReassignmentsApi, ({ topics }, { access }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), topics: [] }
     }
-  }
+    const ongoing =
+      topics?.flatMap(({ name, partitionIndexes }) => {
+        const requested = new Set(partitionIndexes)
+        return reassignmentsOf(image.topicByName(name), index => requested.has(index))
+      }) ?? [...image.topics()].flatMap(topic => reassignmentsOf(topic, () => true))
+    return { errorCode: Errors.NONE.code, errorMessage: null, topics: ongoing }
+  })
 }
 
 function describeReassignment({ index, replicas, adding = [], removing = [] }: PartitionImage) {

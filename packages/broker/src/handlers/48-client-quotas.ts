@@ -12,7 +12,7 @@ import type { ApiError } from '../controller/controller.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
 import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 const EXACT = 0
@@ -23,39 +23,32 @@ const TYPES = ['user', 'client-id']
 type Component = DescribeClientQuotasRequest['components'][number]
 
 export function describeClientQuotasHandler({ image }: Services<'image'>): HandlerOf<typeof describeClientQuotasApi> {
-  return {
-    api: describeClientQuotasApi,
-    handle({ components, strict }, { access }) {
-      if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return { ...CLUSTER_DENIED, entries: null }
-      const problem = problemOf(components)
-      if (problem !== null) return { ...problem, entries: null }
-      const entries = Array.from(image.quotas.all(), ({ entity, values }) => ({
-        entity: inKafkaOrder(partsOf(entity)),
-        values: Array.from(values, ([key, value]) => ({ key, value }))
-      }))
-      return { ...NO_ERROR, entries: entries.filter(({ entity }) => matches(entity, components, strict)) }
-    }
-  }
+  return handler(describeClientQuotasApi, ({ components, strict }, { access }) => {
+    if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return { ...CLUSTER_DENIED, entries: null }
+    const problem = problemOf(components)
+    if (problem !== null) return { ...problem, entries: null }
+    const entries = Array.from(image.quotas.all(), ({ entity, values }) => ({
+      entity: inKafkaOrder(partsOf(entity)),
+      values: Array.from(values, ([key, value]) => ({ key, value }))
+    }))
+    return { ...NO_ERROR, entries: entries.filter(({ entity }) => matches(entity, components, strict)) }
+  })
 }
 
-export function alterClientQuotasHandler({
-  controller
-}: Services<'controller'>): HandlerOf<typeof alterClientQuotasApi> {
-  return {
-    api: alterClientQuotasApi,
-    async handle({ entries, validateOnly }, { access }) {
-      const isAllowed = access.isAllowed('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)
-      const outcomes = isAllowed
-        ? await alterQuotas(controller, entries, validateOnly)
-        : entries.map(() => CLUSTER_DENIED)
-      return {
-        entries: outcomes.map((outcome, i) => ({
-          ...resultFields(outcome),
-          entity: inKafkaOrder(entries[i]?.entity ?? [])
-        }))
-      }
+export function alterClientQuotasHandler(services: Services<'controller'>): HandlerOf<typeof alterClientQuotasApi> {
+  const { controller } = services
+  return handler(alterClientQuotasApi, async ({ entries, validateOnly }, { access }) => {
+    const isAllowed = access.isAllowed('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)
+    const outcomes = isAllowed
+      ? await alterQuotas(controller, entries, validateOnly)
+      : entries.map(() => CLUSTER_DENIED)
+    return {
+      entries: outcomes.map((outcome, i) => ({
+        ...resultFields(outcome),
+        entity: inKafkaOrder(entries[i]?.entity ?? [])
+      }))
     }
-  }
+  })
 }
 
 /** Kafka lists `client-id` before `user`. The protocol does not promise that, but some clients expose the order. */

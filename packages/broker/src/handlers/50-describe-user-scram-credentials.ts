@@ -1,38 +1,30 @@
 // Handles DescribeUserScramCredentials v0 (KIP-554): lists users and their mechanisms, but never their credentials.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import {
-  type DescribeUserScramCredentialsResponse,
-  describeUserScramCredentialsApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
 import { SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 import { standardError } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
-type Result = Input<DescribeUserScramCredentialsResponse>['results'][number]
+type Result = ResponseOf<typeof describeUserScramCredentialsApi>['results'][number]
 
 export function describeUserScramCredentialsHandler({
   image
 }: Services<'image'>): HandlerOf<typeof describeUserScramCredentialsApi> {
-  return {
-    api: describeUserScramCredentialsApi,
-    handle({ users }, { access }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), results: [] }
-      }
-      const names = (users ?? []).map(({ name }) => name)
-      const seen = new Set<string>()
-      const repeated = new Set<string>()
-      for (const name of names) (seen.has(name) ? repeated : seen).add(name)
-      const requested = names.length === 0 ? image.scramUsers.names() : seen
-      const results = Array.from(requested, user => describe(image, user, repeated.has(user)))
-      return { errorCode: Errors.NONE.code, errorMessage: null, results }
+  return handler(describeUserScramCredentialsApi, ({ users }, { access }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), results: [] }
     }
-  }
+    const names = (users ?? []).map(({ name }) => name)
+    const seen = new Set<string>()
+    const repeated = new Set<string>()
+    for (const name of names) (seen.has(name) ? repeated : seen).add(name)
+    const requested = names.length === 0 ? image.scramUsers.names() : seen
+    const results = Array.from(requested, user => describe(image, user, repeated.has(user)))
+    return { errorCode: Errors.NONE.code, errorMessage: null, results }
+  })
 }
 
 function describe({ scramUsers }: MetadataImage, user: string, isRepeated: boolean): Result {

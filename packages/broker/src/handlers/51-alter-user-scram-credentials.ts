@@ -5,24 +5,21 @@ import { type AlterUserScramCredentialsRequest, alterUserScramCredentialsApi } f
 import { alterScramUsers, type ScramChange } from '../controller/scram-commands.ts'
 import { credentialOf, SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 import { NO_ERROR, resultFields, standardError } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 export function alterUserScramCredentialsHandler({
   controller
 }: Services<'controller'>): HandlerOf<typeof alterUserScramCredentialsApi> {
-  return {
-    api: alterUserScramCredentialsApi,
-    async handle(request, { access }) {
-      const changes = changesOf(request)
-      const users = [...new Set(changes.map(({ user }) => user))]
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        return { results: users.map(user => ({ user, ...standardError('CLUSTER_AUTHORIZATION_FAILED') })) }
-      }
-      const errors = await alterScramUsers(controller, changes)
-      return { results: users.map(user => ({ user, ...resultFields(errors.get(user) ?? NO_ERROR) })) }
+  return handler(alterUserScramCredentialsApi, async (request, { access }) => {
+    const changes = changesOf(request)
+    const users = [...new Set(changes.map(({ user }) => user))]
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
+      return { results: users.map(user => ({ user, ...standardError('CLUSTER_AUTHORIZATION_FAILED') })) }
     }
-  }
+    const errors = await alterScramUsers(controller, changes)
+    return { results: users.map(user => ({ user, ...resultFields(errors.get(user) ?? NO_ERROR) })) }
+  })
 }
 
 function changesOf({ deletions, upsertions }: AlterUserScramCredentialsRequest): readonly ScramChange[] {

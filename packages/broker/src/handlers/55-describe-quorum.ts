@@ -1,10 +1,10 @@
 // Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import { type DescribeQuorumResponse, describeQuorumApi, Errors, type Input } from '@streambus/protocol'
+import { describeQuorumApi, Errors } from '@streambus/protocol'
 import type { MemberProgress, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
 import { addressOf } from './advertised-brokers.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 /** Kafka's name for the metadata log. */
@@ -13,45 +13,38 @@ const TOPIC = '__cluster_metadata'
 /** From this version on, the response has each member's directory id and endpoints (KIP-853). */
 const DIRECTORY_ID_VERSION = 2
 
-type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][number]
+type Partition = ResponseOf<typeof describeQuorumApi>['topics'][number]['partitions'][number]
 
 export function describeQuorumHandler(
   services: Services<'nodeId' | 'image' | 'quorumAdmin'>
 ): HandlerOf<typeof describeQuorumApi> {
   const { nodeId, image, quorumAdmin } = services
-  return {
-    api: describeQuorumApi,
-    async handle({ topics }, { session, access, apiVersion }) {
-      if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, topics: [] }
-      }
-      const description = await quorumAdmin.describeQuorum()
-      const nodes = [...description.voters, ...description.learners].flatMap(voter => {
-        const broker = image.brokers.get(voter.nodeId)
-        if (broker === undefined) return []
-        return [
-          {
-            nodeId: voter.nodeId,
-            listeners: [{ name: session.listener, ...addressOf(broker, session, { nodeId, image }) }]
-          }
-        ]
-      })
-      const hasDirectoryIds = apiVersion >= DIRECTORY_ID_VERSION
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        topics: topics.map(({ topicName, partitions }) => ({
-          topicName,
-          partitions: partitions.map(({ partitionIndex }) =>
-            topicName === TOPIC && partitionIndex === 0
-              ? quorumPartition(description, hasDirectoryIds)
-              : unknownPartition(partitionIndex)
-          )
-        })),
-        ...(hasDirectoryIds && { nodes })
-      }
+  return handler(describeQuorumApi, async ({ topics }, { session, access, apiVersion }) => {
+    if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, topics: [] }
     }
-  }
+    const description = await quorumAdmin.describeQuorum()
+    const nodes = [...description.voters, ...description.learners].flatMap(voter => {
+      const broker = image.brokers.get(voter.nodeId)
+      if (broker === undefined) return []
+      const listener = { name: session.listener, ...addressOf(broker, session, { nodeId, image }) }
+      return [{ nodeId: voter.nodeId, listeners: [listener] }]
+    })
+    const hasDirectoryIds = apiVersion >= DIRECTORY_ID_VERSION
+    return {
+      errorCode: Errors.NONE.code,
+      errorMessage: null,
+      topics: topics.map(({ topicName, partitions }) => ({
+        topicName,
+        partitions: partitions.map(({ partitionIndex }) =>
+          topicName === TOPIC && partitionIndex === 0
+            ? quorumPartition(description, hasDirectoryIds)
+            : unknownPartition(partitionIndex)
+        )
+      })),
+      ...(hasDirectoryIds && { nodes })
+    }
+  })
 }
 
 /** Converts Raft's indexes, which begin at 1, to end offsets, which are one past the last entry. */

@@ -6,7 +6,7 @@ import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambu
 import type { ApiError, Commands, ConfigAlteration } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
@@ -18,22 +18,19 @@ const DONE: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
 type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
 
 export function updateFeaturesHandler(services: UpdateFeaturesServices): HandlerOf<typeof updateFeaturesApi> {
-  return {
-    api: updateFeaturesApi,
-    async handle({ featureUpdates, validateOnly }, { access }) {
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
-      }
-      const { errorCode, errorMessage } =
-        validateUpdates(featureUpdates, services.versions()) ?? (await update(services, featureUpdates, validateOnly))
-      const isDone = errorCode === Errors.NONE.code
-      return {
-        errorCode,
-        errorMessage: isDone ? warningOf(featureUpdates) : errorMessage,
-        results: isDone ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
-      }
+  return handler(updateFeaturesApi, async ({ featureUpdates, validateOnly }, { access }) => {
+    if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
+      return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
     }
-  }
+    const { errorCode, errorMessage } =
+      validateUpdates(featureUpdates, services.versions()) ?? (await update(services, featureUpdates, validateOnly))
+    const isDone = errorCode === Errors.NONE.code
+    return {
+      errorCode,
+      errorMessage: isDone ? warningOf(featureUpdates) : errorMessage,
+      results: isDone ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
+    }
+  })
 }
 
 /** The message of a successful response, which `streambus feature set` prints. */

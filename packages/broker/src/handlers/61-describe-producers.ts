@@ -1,29 +1,26 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
 // Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
-import { type DescribeProducersResponse, describeProducersApi, Errors, type Input } from '@streambus/protocol'
+import { describeProducersApi, Errors } from '@streambus/protocol'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
-type PartitionResponse = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = ResponseOf<typeof describeProducersApi>['topics'][number]['partitions'][number]
 
 export function describeProducersHandler(
   services: Services<'clock' | 'partitions'>
 ): HandlerOf<typeof describeProducersApi> {
   const { clock, partitions } = services
-  return {
-    api: describeProducersApi,
-    async handle(request, { apiVersion: version, access }) {
-      const topics = await mapSequentially(clock, request.topics, async ({ name, partitionIndexes }) => {
-        const isAllowed = access.isAllowed('READ', 'TOPIC', name)
-        const describeIfAllowed = (index: number) =>
-          isAllowed ? describePartition(partitions, name, index) : denied(index)
-        return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
-      })
-      return encodeSliced(clock, describeProducersApi, version, { throttleTimeMs: 0, topics })
-    }
-  }
+  return handler(describeProducersApi, async (request, { apiVersion, access }) => {
+    const topics = await mapSequentially(clock, request.topics, async ({ name, partitionIndexes }) => {
+      const isAllowed = access.isAllowed('READ', 'TOPIC', name)
+      const describeIfAllowed = (index: number) =>
+        isAllowed ? describePartition(partitions, name, index) : denied(index)
+      return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
+    })
+    return encodeSliced(clock, describeProducersApi, apiVersion, { throttleTimeMs: 0, topics })
+  })
 }
 
 function denied(partitionIndex: number): PartitionResponse {

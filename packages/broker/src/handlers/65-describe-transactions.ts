@@ -1,33 +1,24 @@
 // Handles DescribeTransactions v0: shows the state, the producer and the partitions of transactional ids.
-import {
-  type DescribeTransactionsResponse,
-  describeTransactionsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { describeTransactionsApi, type ErrorName, Errors } from '@streambus/protocol'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
-type TransactionResponse = Input<DescribeTransactionsResponse>['transactionStates'][number]
+type TransactionResponse = ResponseOf<typeof describeTransactionsApi>['transactionStates'][number]
 
 export function describeTransactionsHandler(
   services: Services<'transactions' | 'clock'>
 ): HandlerOf<typeof describeTransactionsApi> {
   const { transactions, clock } = services
-  return {
-    api: describeTransactionsApi,
-    async handle({ transactionalIds }, { apiVersion: version, access }) {
-      const transactionStates = await mapConcurrently(clock, transactionalIds, id =>
-        describe(transactions.coordinator, access, id)
-      )
-      return encodeSliced(clock, describeTransactionsApi, version, { throttleTimeMs: 0, transactionStates })
-    }
-  }
+  return handler(describeTransactionsApi, async ({ transactionalIds }, { apiVersion, access }) => {
+    const transactionStates = await mapConcurrently(clock, transactionalIds, id =>
+      describe(transactions.coordinator, access, id)
+    )
+    return encodeSliced(clock, describeTransactionsApi, apiVersion, { throttleTimeMs: 0, transactionStates })
+  })
 }
 
 async function describe(

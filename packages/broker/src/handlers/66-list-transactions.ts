@@ -5,7 +5,7 @@ import { Errors, type ListTransactionsRequest, listTransactionsApi } from '@stre
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, TURN_MS } from './time-slicing.ts'
 
@@ -13,26 +13,23 @@ export function listTransactionsHandler(
   services: Services<'transactions' | 'clock'>
 ): HandlerOf<typeof listTransactionsApi> {
   const { transactions, clock } = services
-  return {
-    api: listTransactionsApi,
-    async handle(request, { apiVersion: version, access }) {
-      try {
-        const passes = await filterOf(request, clock.wallMs())
-        const isListed = (each: Transaction): boolean =>
-          passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-        const found = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
-        const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
-        const transactionStates = found.map(({ transactionalId, producerId, state }) => {
-          return { transactionalId, producerId, transactionState: state }
-        })
-        const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
-        return await encodeSliced(clock, listTransactionsApi, version, body)
-      } catch (error) {
-        const errorName = transactionErrorOf(error, { supportsProducerFenced: true })
-        return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
-      }
+  return handler(listTransactionsApi, async (request, { apiVersion, access }) => {
+    try {
+      const passes = await filterOf(request, clock.wallMs())
+      const isListed = (each: Transaction): boolean =>
+        passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
+      const found = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
+      const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
+      const transactionStates = found.map(({ transactionalId, producerId, state }) => {
+        return { transactionalId, producerId, transactionState: state }
+      })
+      const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
+      return await encodeSliced(clock, listTransactionsApi, apiVersion, body)
+    } catch (error) {
+      const errorName = transactionErrorOf(error, { supportsProducerFenced: true })
+      return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
     }
-  }
+  })
 }
 
 /** An empty filter matches every transaction. Rejects with CoordinatorError if the pattern is invalid. */

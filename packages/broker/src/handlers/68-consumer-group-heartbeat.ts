@@ -3,43 +3,37 @@
 import { consumerGroupHeartbeatApi, Errors } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import { memberHost } from '../security/session.ts'
-import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, invalid, TOPIC_DENIED } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { coordinatorErrorFields, GROUP_DENIED, heartbeatError, invalid, TOPIC_DENIED } from './errors.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 export function consumerGroupHeartbeatHandler({
   groups
 }: Services<'groups'>): HandlerOf<typeof consumerGroupHeartbeatApi> {
-  return {
-    api: consumerGroupHeartbeatApi,
-    async handle(request, { apiVersion, clientId, session, access }) {
-      const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
-      if (groupId.trim() === '') return failure(invalid("GroupId can't be empty."))
-      if (!access.isAllowed('READ', 'GROUP', groupId)) return failure(GROUP_DENIED)
-      if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name))) return failure(TOPIC_DENIED)
-      try {
-        const { assignment, ...response } = await groups.consumerHeartbeat(groupId, {
-          ...member,
-          apiVersion,
-          clientId,
-          clientHost: memberHost(session.host),
-          subscribedTopics: subscribedTopicNames,
-          subscribedRegex: member.subscribedTopicRegex,
-          isVisible: topic => access.wouldAllow('DESCRIBE', 'TOPIC', topic),
-          owned: topicPartitions && fromList(topicPartitions)
-        })
-        return {
-          errorCode: Errors.NONE.code,
-          ...response,
-          assignment: assignment && { topicPartitions: toList(assignment) }
-        }
-      } catch (error) {
-        return failure(coordinatorErrorFields(error))
+  return handler(consumerGroupHeartbeatApi, async (request, { apiVersion, clientId, session, access }) => {
+    const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
+    if (groupId.trim() === '') return heartbeatError(invalid("GroupId can't be empty."))
+    if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
+    if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
+      return heartbeatError(TOPIC_DENIED)
+    try {
+      const { assignment, ...response } = await groups.consumerHeartbeat(groupId, {
+        ...member,
+        apiVersion,
+        clientId,
+        clientHost: memberHost(session.host),
+        subscribedTopics: subscribedTopicNames,
+        subscribedRegex: member.subscribedTopicRegex,
+        isVisible: topic => access.wouldAllow('DESCRIBE', 'TOPIC', topic),
+        owned: topicPartitions && fromList(topicPartitions)
+      })
+      return {
+        errorCode: Errors.NONE.code,
+        ...response,
+        assignment: assignment && { topicPartitions: toList(assignment) }
       }
+    } catch (error) {
+      return heartbeatError(coordinatorErrorFields(error))
     }
-  }
-}
-
-function failure(error: ErrorFields) {
-  return { ...error, memberEpoch: 0, heartbeatIntervalMs: 0 }
+  })
 }

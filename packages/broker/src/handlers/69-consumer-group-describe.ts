@@ -1,17 +1,11 @@
 // Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: the member type
 // (classic or consumer).
-import {
-  type ConsumerGroupDescribeResponse,
-  consumerGroupDescribeApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { consumerGroupDescribeApi, type ErrorName, Errors } from '@streambus/protocol'
 import type { ConsumerMemberDescription } from '../coordinator/group/describe.ts'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
@@ -19,32 +13,30 @@ const CLASSIC = 0
 const CONSUMER = 1
 const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not authorized to describe.'
 
-type GroupResponse = Input<ConsumerGroupDescribeResponse>['groups'][number]
+type GroupResponse = ResponseOf<typeof consumerGroupDescribeApi>['groups'][number]
 type MemberResponse = GroupResponse['members'][number]
 
 export function consumerGroupDescribeHandler(
   services: Services<'groups' | 'clock'>
 ): HandlerOf<typeof consumerGroupDescribeApi> {
   const { groups, clock } = services
-  return {
-    api: consumerGroupDescribeApi,
-    async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
-        if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
-        }
-        const described = await describe(groups, groupId)
-        if (described.errorCode !== Errors.NONE.code) return described
-        if (!mayDescribeTopics(described, access))
-          return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
-        const isRequested = includeAuthorizedOperations
-        const authorizedOperations = isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
-        return { ...described, authorizedOperations }
+  return handler(consumerGroupDescribeApi, async (request, { apiVersion, access }) => {
+    const { groupIds, includeAuthorizedOperations } = request
+    const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
+      if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
+        return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
       }
-      const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-      return encodeSliced(clock, consumerGroupDescribeApi, version, { groups: described })
+      const described = await describe(groups, groupId)
+      if (described.errorCode !== Errors.NONE.code) return described
+      if (!mayDescribeTopics(described, access))
+        return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
+      const isRequested = includeAuthorizedOperations
+      const authorizedOperations = isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
+      return { ...described, authorizedOperations }
     }
-  }
+    const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, consumerGroupDescribeApi, apiVersion, { groups: described })
+  })
 }
 
 /** Whether the client may describe every topic in the members' current and target assignments. */

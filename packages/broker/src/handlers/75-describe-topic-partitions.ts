@@ -1,22 +1,15 @@
 // Handles DescribeTopicPartitions v0 (KIP-966): describes topics and their partitions, page by page.
-import {
-  type DescribeTopicPartitionsRequest,
-  type DescribeTopicPartitionsResponse,
-  describeTopicPartitionsApi,
-  Errors,
-  type Input,
-  ZERO_UUID
-} from '@streambus/protocol'
+import { type DescribeTopicPartitionsRequest, describeTopicPartitionsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { authorizedOperationsOf } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'
-import type { HandlerOf, RequestContext } from './handler.ts'
+import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 const PARTITIONS_PER_PAGE_MAX = 2_000
 
-type Response = Input<DescribeTopicPartitionsResponse>
+type Response = ResponseOf<typeof describeTopicPartitionsApi>
 type TopicResponse = Response['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>
@@ -28,15 +21,12 @@ type DescribeContext = DescribeTopicPartitionsServices & Pick<RequestContext, 'a
 export function describeTopicPartitionsHandler(
   services: DescribeTopicPartitionsServices
 ): HandlerOf<typeof describeTopicPartitionsApi> {
-  return {
-    api: describeTopicPartitionsApi,
-    handle(request, { access }) {
-      const requested = new Set(request.topics.map(({ name }) => name))
-      const { cursor } = request
-      if (cursor !== null && !isValidCursor(cursor, requested)) return invalidCursorResponse(cursor, requested)
-      return page({ ...services, access }, requested, request)
-    }
-  }
+  return handler(describeTopicPartitionsApi, (request, { access }) => {
+    const requested = new Set(request.topics.map(({ name }) => name))
+    const { cursor } = request
+    if (cursor !== null && !isValidCursor(cursor, requested)) return invalidCursorResponse(cursor, requested)
+    return page({ ...services, access }, requested, request)
+  })
 }
 
 /** A cursor comes from the previous page, so it must name a requested topic, unless all topics are requested. */

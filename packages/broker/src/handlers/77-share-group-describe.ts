@@ -1,10 +1,10 @@
 // Handles ShareGroupDescribe v1 (KIP-932): shows the state and members of share groups.
-import { type Input, type ShareGroupDescribeResponse, shareGroupDescribeApi } from '@streambus/protocol'
+import { shareGroupDescribeApi } from '@streambus/protocol'
 import { namedAssignment } from '../coordinator/group/describe.ts'
 import type { Access } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
@@ -13,7 +13,7 @@ const HIDDEN_TOPICS = errorFields(
   'The group is assigned topics that the client is not authorized to describe.'
 )
 
-type DescribedGroup = Input<ShareGroupDescribeResponse>['groups'][number]
+type DescribedGroup = ResponseOf<typeof shareGroupDescribeApi>['groups'][number]
 
 export function shareGroupDescribeHandler(
   services: Services<'groups' | 'image' | 'clock'>
@@ -42,17 +42,15 @@ export function shareGroupDescribeHandler(
       authorizedOperations: withOperations ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
     }
   }
-  return {
-    api: shareGroupDescribeApi,
-    async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const described = await mapConcurrently(clock, groupIds, groupId =>
-        describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
-          failure(groupId, coordinatorErrorFields(error))
-        )
+  return handler(shareGroupDescribeApi, async (request, { apiVersion, access }) => {
+    const { groupIds, includeAuthorizedOperations } = request
+    const described = await mapConcurrently(clock, groupIds, groupId =>
+      describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
+        failure(groupId, coordinatorErrorFields(error))
       )
-      return encodeSliced(clock, shareGroupDescribeApi, version, { groups: described })
-    }
-  }
+    )
+    return encodeSliced(clock, shareGroupDescribeApi, apiVersion, { groups: described })
+  })
 }
 
 function failure(groupId: string, error: ErrorFields): DescribedGroup {

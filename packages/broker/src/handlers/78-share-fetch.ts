@@ -1,9 +1,9 @@
 // Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
 // differ here because a response never exceeds its record limit, and renewals (KIP-1222).
-import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
+import { type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
 import { ShareFetchCall } from './share/share-fetch-call.ts'
 import {
   acknowledgeAll,
@@ -21,30 +21,26 @@ import { OPEN_EPOCH } from './share/share-sessions.ts'
 const LIMIT_WAIT_MS_MAX = 5_000
 const NO_RECORDS: Buffer = Buffer.alloc(0)
 
-type Response = Input<ShareFetchResponse>
+type Response = ResponseOf<typeof shareFetchApi>
 type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
 type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
-  return {
-    api: shareFetchApi,
-    // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
-    pipelined: true,
-    handle(request, context) {
-      const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
-      if (session instanceof ShareSession) return respond(services, { request, context, session })
-      const response = errorResponse(session)
-      if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
-      const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
-      return new Promise(resolve => {
-        services.clock.after(waitMs, () => {
-          // A deliberate wait must not count as a slow request.
-          context.unpark()
-          resolve(response)
-        })
+  // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
+  return pipelinedHandler(shareFetchApi, (request, context) => {
+    const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
+    if (session instanceof ShareSession) return respond(services, { request, context, session })
+    const response = errorResponse(session)
+    if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
+    const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
+    return new Promise(resolve => {
+      services.clock.after(waitMs, () => {
+        // A deliberate wait must not count as a slow request.
+        context.unpark()
+        resolve(response)
       })
-    }
-  }
+    })
+  })
 }
 
 function renewalProblem(request: ShareFetchRequest): ShareError | null {

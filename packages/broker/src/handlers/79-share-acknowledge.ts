@@ -1,6 +1,6 @@
 // Handles ShareAcknowledge v1–2 (KIP-932): accepts, releases or rejects acquired records. v2: renewals (KIP-1222).
 import { shareAcknowledgeApi } from '@streambus/protocol'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import {
   acknowledgeAll,
   codeOf,
@@ -12,19 +12,15 @@ import {
 import { ShareSession } from './share/share-session.ts'
 
 export function shareAcknowledgeHandler(services: ShareServices): HandlerOf<typeof shareAcknowledgeApi> {
-  return {
-    api: shareAcknowledgeApi,
-    pipelined: true,
-    async handle(request, context) {
-      const session = services.shareSessions.next(request, context)
-      if (!(session instanceof ShareSession)) return errorResponse(session)
-      const call = { request, context, session }
-      const acknowledged = await acknowledgeAll(services, call)
-      const partitions = acknowledged.map(
-        ({ id, error }) =>
-          [id.topicId, { partitionIndex: id.partition, ...codeOf(error), currentLeader: NO_LEADER }] as const
-      )
-      return shareResponse(services, call, partitions)
-    }
-  }
+  return pipelinedHandler(shareAcknowledgeApi, async (request, context) => {
+    const session = services.shareSessions.next(request, context)
+    if (!(session instanceof ShareSession)) return errorResponse(session)
+    const call = { request, context, session }
+    const acknowledged = await acknowledgeAll(services, call)
+    const partitions = acknowledged.map(
+      ({ id, error }) =>
+        [id.topicId, { partitionIndex: id.partition, ...codeOf(error), currentLeader: NO_LEADER }] as const
+    )
+    return shareResponse(services, call, partitions)
+  })
 }

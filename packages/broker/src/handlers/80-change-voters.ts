@@ -4,23 +4,19 @@ import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { addRaftVoterApi, type RemoveRaftVoterRequest, removeRaftVoterApi } from '@streambus/protocol'
 import type { VoterChange } from '../controller/quorum/quorum-admin.ts'
 import { standardError } from './errors.ts'
-import type { HandlerOf, RequestContext } from './handler.ts'
+import { type HandlerOf, handler, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
 type VoterServices = Services<'quorumAdmin' | 'image'>
 
 export function addRaftVoterHandler(services: VoterServices): HandlerOf<typeof addRaftVoterApi> {
-  return {
-    api: addRaftVoterApi,
-    handle: (request, { access }) => changeVoter(services, { ...request, kind: 'add' }, access)
-  }
+  return handler(addRaftVoterApi, (request, { access }) => changeVoter(services, { ...request, kind: 'add' }, access))
 }
 
 export function removeRaftVoterHandler(services: VoterServices): HandlerOf<typeof removeRaftVoterApi> {
-  return {
-    api: removeRaftVoterApi,
-    handle: (request, { access }) => changeVoter(services, { ...request, kind: 'remove' }, access)
-  }
+  return handler(removeRaftVoterApi, (request, { access }) =>
+    changeVoter(services, { ...request, kind: 'remove' }, access)
+  )
 }
 
 async function changeVoter(

@@ -1,16 +1,10 @@
 // Handles DescribeShareGroupOffsets v0–1: the start offsets of share groups. v1: their lag (KIP-1226).
-import {
-  type DescribeShareGroupOffsetsRequest,
-  type DescribeShareGroupOffsetsResponse,
-  describeShareGroupOffsetsApi,
-  type Input,
-  ZERO_UUID
-} from '@streambus/protocol'
+import { type DescribeShareGroupOffsetsRequest, describeShareGroupOffsetsApi, ZERO_UUID } from '@streambus/protocol'
 import { asOutcome } from '../partition-access/partition-access.ts'
 import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
@@ -21,7 +15,7 @@ const UNKNOWN = { startOffset: -1, leaderEpoch: -1, lag: -1 }
 
 type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
 type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
-type DescribedGroup = Input<DescribeShareGroupOffsetsResponse>['groups'][number]
+type DescribedGroup = ResponseOf<typeof describeShareGroupOffsetsApi>['groups'][number]
 type DescribedTopic = DescribedGroup['topics'][number]
 
 type ShareOffsetsServices = Services<'groups' | 'reader' | 'image' | 'clock'>
@@ -30,17 +24,14 @@ export function describeShareGroupOffsetsHandler(
   services: ShareOffsetsServices
 ): HandlerOf<typeof describeShareGroupOffsetsApi> {
   const { clock } = services
-  return {
-    api: describeShareGroupOffsetsApi,
-    async handle({ groups }, { apiVersion: version, access }) {
-      const described = await mapConcurrently(clock, groups, group =>
-        describeGroup(services, group, access, version >= LAG_VERSION).catch((error: unknown) => {
-          return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
-        })
-      )
-      return encodeSliced(clock, describeShareGroupOffsetsApi, version, { groups: described })
-    }
-  }
+  return handler(describeShareGroupOffsetsApi, async ({ groups }, { apiVersion, access }) => {
+    const described = await mapConcurrently(clock, groups, group =>
+      describeGroup(services, group, access, apiVersion >= LAG_VERSION).catch((error: unknown) => {
+        return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
+      })
+    )
+    return encodeSliced(clock, describeShareGroupOffsetsApi, apiVersion, { groups: described })
+  })
 }
 
 async function describeGroup(

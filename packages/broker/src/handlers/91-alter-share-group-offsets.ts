@@ -9,7 +9,7 @@ import {
   TOPIC_DENIED,
   UNKNOWN_PARTITION
 } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 const INVALID_OFFSET = errorFields(
@@ -21,30 +21,27 @@ export function alterShareGroupOffsetsHandler(
   services: Services<'groups' | 'image'>
 ): HandlerOf<typeof alterShareGroupOffsetsApi> {
   const { groups, image } = services
-  return {
-    api: alterShareGroupOffsetsApi,
-    async handle({ groupId, topics }, { access }) {
-      if (!access.isAllowed('READ', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
-      const accepted = new Map<TopicImage, Map<number, number>>()
-      const responses = topics.map(({ topicName, partitions }) => {
-        const isAllowed = access.isAllowed('READ', 'TOPIC', topicName)
-        const topic = isAllowed ? image.topicByName(topicName) : undefined
-        const results = partitions.map(({ partitionIndex, startOffset }) => {
-          if (!isAllowed) return { ...TOPIC_DENIED, partitionIndex }
-          if (topic?.partitions[partitionIndex] === undefined) return { ...UNKNOWN_PARTITION, partitionIndex }
-          if (startOffset < -1) return { ...INVALID_OFFSET, partitionIndex }
-          accepted.set(topic, (accepted.get(topic) ?? new Map<number, number>()).set(partitionIndex, startOffset))
-          return { ...NO_ERROR, partitionIndex }
-        })
-        return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions: results }
+  return handler(alterShareGroupOffsetsApi, async ({ groupId, topics }, { access }) => {
+    if (!access.isAllowed('READ', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
+    const accepted = new Map<TopicImage, Map<number, number>>()
+    const responses = topics.map(({ topicName, partitions }) => {
+      const isAllowed = access.isAllowed('READ', 'TOPIC', topicName)
+      const topic = isAllowed ? image.topicByName(topicName) : undefined
+      const results = partitions.map(({ partitionIndex, startOffset }) => {
+        if (!isAllowed) return { ...TOPIC_DENIED, partitionIndex }
+        if (topic?.partitions[partitionIndex] === undefined) return { ...UNKNOWN_PARTITION, partitionIndex }
+        if (startOffset < -1) return { ...INVALID_OFFSET, partitionIndex }
+        accepted.set(topic, (accepted.get(topic) ?? new Map<number, number>()).set(partitionIndex, startOffset))
+        return { ...NO_ERROR, partitionIndex }
       })
-      try {
-        const starts = Array.from(accepted, ([topic, offsets]) => ({ topic, offsets }))
-        await groups.share.alterOffsets(groupId, starts)
-        return { ...NO_ERROR, responses }
-      } catch (error) {
-        return { ...coordinatorErrorFields(error), responses: [] }
-      }
+      return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions: results }
+    })
+    try {
+      const starts = Array.from(accepted, ([topic, offsets]) => ({ topic, offsets }))
+      await groups.share.alterOffsets(groupId, starts)
+      return { ...NO_ERROR, responses }
+    } catch (error) {
+      return { ...coordinatorErrorFields(error), responses: [] }
     }
-  }
+  })
 }

@@ -8,7 +8,7 @@ import {
   TOPIC_DENIED,
   UNKNOWN_PARTITION
 } from './errors.ts'
-import type { HandlerOf } from './handler.ts'
+import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
 const NO_STATE = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The share group has no offsets for this topic.')
@@ -17,25 +17,22 @@ export function deleteShareGroupOffsetsHandler(
   services: Services<'groups' | 'image'>
 ): HandlerOf<typeof deleteShareGroupOffsetsApi> {
   const { groups, image } = services
-  return {
-    api: deleteShareGroupOffsetsApi,
-    async handle({ groupId, topics }, { access }) {
-      if (!access.isAllowed('DELETE', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
-      const checked = topics.map(({ topicName }) => {
-        if (!access.isAllowed('READ', 'TOPIC', topicName)) return { topicName, topicId: ZERO_UUID, error: TOPIC_DENIED }
-        const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
-        return { topicName, topicId, error: topicId === ZERO_UUID ? UNKNOWN_PARTITION : null }
+  return handler(deleteShareGroupOffsetsApi, async ({ groupId, topics }, { access }) => {
+    if (!access.isAllowed('DELETE', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
+    const checked = topics.map(({ topicName }) => {
+      if (!access.isAllowed('READ', 'TOPIC', topicName)) return { topicName, topicId: ZERO_UUID, error: TOPIC_DENIED }
+      const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
+      return { topicName, topicId, error: topicId === ZERO_UUID ? UNKNOWN_PARTITION : null }
+    })
+    try {
+      const topicIds = checked.flatMap(({ topicId, error }) => (error === null ? [topicId] : []))
+      const deleted = await groups.share.deleteOffsets(groupId, topicIds)
+      const responses = checked.map(({ error, ...topic }) => {
+        return { ...topic, ...(error ?? (deleted.has(topic.topicId) ? NO_ERROR : NO_STATE)) }
       })
-      try {
-        const topicIds = checked.flatMap(({ topicId, error }) => (error === null ? [topicId] : []))
-        const deleted = await groups.share.deleteOffsets(groupId, topicIds)
-        const responses = checked.map(({ error, ...topic }) => {
-          return { ...topic, ...(error ?? (deleted.has(topic.topicId) ? NO_ERROR : NO_STATE)) }
-        })
-        return { ...NO_ERROR, responses }
-      } catch (error) {
-        return { ...coordinatorErrorFields(error), responses: [] }
-      }
+      return { ...NO_ERROR, responses }
+    } catch (error) {
+      return { ...coordinatorErrorFields(error), responses: [] }
     }
-  }
+  })
 }

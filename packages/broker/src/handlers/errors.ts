@@ -75,3 +75,8 @@ export function standardError(errorName: ErrorName): ErrorFields {
 export function resultFields({ errorCode, errorMessage }: ErrorFields): ErrorFields {
   return { errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
 }
+
+/** The response to a failed ConsumerGroupHeartbeat or ShareGroupHeartbeat request. */
+export function heartbeatError(error: ErrorFields) {
+  return { ...error, memberEpoch: 0, heartbeatIntervalMs: 0 }
+}

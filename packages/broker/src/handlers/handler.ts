@@ -81,3 +81,20 @@ export interface AnyHandler {
   readonly pipelined?: boolean
   handle(request: never, context: RequestContext): HandlerResponse<object> | Promise<HandlerResponse<object>>
 }
+
+/** The response body that a handler returns for an API, as in `ResponseOf<typeof fetchApi>`. */
+export type ResponseOf<Api> = Api extends ApiSchema<infer _Req, infer Res> ? Input<Res> : never
+
+type Handle<Req, Res> = Handler<Req, Res>['handle']
+
+export function handler<Req, Res>(api: ApiSchema<Req, Res>, handle: NoInfer<Handle<Req, Res>>): Handler<Req, Res> {
+  return { api, handle }
+}
+
+/** Creates a handler whose pending response does not block the connection's later requests. */
+export function pipelinedHandler<Req, Res>(
+  api: ApiSchema<Req, Res>,
+  handle: NoInfer<Handle<Req, Res>>
+): Handler<Req, Res> {
+  return { api, pipelined: true, handle }
+}

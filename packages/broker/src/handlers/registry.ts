@@ -34,10 +34,6 @@ export class HandlerRegistry {
 
   /** Advertised ranges in key order. */
   ranges(): readonly AdvertisedRange[] {
-    return this.#byKey.flatMap(handler => {
-      if (handler === undefined) return []
-      const { key, versions } = handler.api
-      return [{ apiKey: key, minVersion: versions.min, maxVersion: versions.max }]
-    })
+    return this.apis().map(({ key, versions }) => ({ apiKey: key, minVersion: versions.min, maxVersion: versions.max }))
   }
 }
