@@ -71,15 +71,15 @@ export async function runBroker(options: RunOptions): Promise<number> {
   let log: Log | null = null
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
-    const given = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
+    const configured = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
     const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
-    const config = await identified(given, {
+    const config = await identified(configured, {
       disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
-      log: () => createPinoLog({ ...logOptions(given, errors), clusterId: () => null }).log,
+      log: () => createPinoLog({ ...logOptions(configured, errors), clusterId: () => null }).log,
       cancelled: stopRequested
-    }).catch((error: unknown) => reportStartFailure(error, given, errors))
+    }).catch((error: unknown) => reportStartFailure(error, configured, errors))
     if (typeof config === 'number') return config
     if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
     const created = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
@@ -223,7 +223,7 @@ function readyLine({ kafka, admin, logDirs }: Addresses): string {
   const text = ({ host, port }: { host: string; port: number }): string =>
     host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
   const where = admin === null ? 'admin port off' : `admin ${admin.isTls ? 'https' : 'http'}://${text(admin)}`
-  const data = logDirs.map(({ path: given, isNew }) => `${path.resolve(given)}${isNew ? ' (new)' : ''}`)
+  const data = logDirs.map(({ path: configured, isNew }) => `${path.resolve(configured)}${isNew ? ' (new)' : ''}`)
   return `streambus ready: kafka ${kafka.map(text).join(', ')}, data in ${data.join(', ')}, ${where}`
 }
 

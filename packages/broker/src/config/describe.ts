@@ -56,8 +56,8 @@ export function describeBroker(config: Config, dynamic: DynamicLayers): readonly
     const value = setting.format(values[name])
     return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamic) })
   })
-  const given = [...describeListenerOverrides(config, dynamic), ...describeIgnored(config, dynamic)]
-  return given.length === 0 ? rows : [...rows, ...given].sort(byName)
+  const overrides = [...describeListenerOverrides(config, dynamic), ...describeIgnored(config, dynamic)]
+  return overrides.length === 0 ? rows : [...rows, ...overrides].sort(byName)
 }
 
 function byName(a: DescribedSetting, b: DescribedSetting): number {

@@ -24,7 +24,7 @@ export interface RawValue {
 }
 
 export interface Settings {
-  readonly given: ReadonlyMap<SettingName, RawValue>
+  readonly rawValues: ReadonlyMap<SettingName, RawValue>
   /** The listener-prefixed settings, by their full name. */
   readonly ofListeners: ReadonlyMap<string, RawValue>
   /** Settings of Kafka that have no effect here. */
@@ -35,7 +35,8 @@ export interface Settings {
 export function textIn(layers: readonly Settings[], name: string): string | undefined {
   return layers
     .map(
-      ({ given, ofListeners, ignored }) => given.get(name as SettingName) ?? ofListeners.get(name) ?? ignored.get(name)
+      ({ rawValues, ofListeners, ignored }) =>
+        rawValues.get(name as SettingName) ?? ofListeners.get(name) ?? ignored.get(name)
     )
     .findLast(found => found !== undefined)?.text
 }
@@ -68,14 +69,14 @@ interface Rules {
 }
 
 export function classifyEntries(entries: readonly Entry[], rules: Rules, diagnostics: Diagnostics): Settings {
-  const given = new Map<SettingName, RawValue>()
+  const rawValues = new Map<SettingName, RawValue>()
   const ofListeners = new Map<string, RawValue>()
   const ignored = new Map<string, RawValue>()
   const unsupported = new Map<string, Entry[]>()
   const add = (name: SettingName, entry: Entry): void => {
-    const known = given.get(name)
+    const known = rawValues.get(name)
     if (known !== undefined) reportDuplicate(name, { known, entry }, rules, diagnostics)
-    given.set(name, { text: textFor(name, entry), where: entry.where })
+    rawValues.set(name, { text: textFor(name, entry), where: entry.where })
   }
   for (const [at, entry] of entries.entries()) {
     const { name, text, where } = entry
@@ -92,14 +93,14 @@ export function classifyEntries(entries: readonly Entry[], rules: Rules, diagnos
   for (const entry of entries) {
     const alias = ALIASES.get(entry.name)
     if (alias === undefined || entry.text.trim() === alias.unset) continue
-    const known = given.get(alias.name)
+    const known = rawValues.get(alias.name)
     if (known === undefined) add(alias.name, entry)
     else if (known.text.trim() !== entry.text.trim()) {
       diagnostics.notes.push(`${entry.name} (${entry.where}) is overridden by ${alias.name} (${known.where})`)
     }
   }
   for (const [feature, causes] of unsupported) diagnostics.problems.push(unsupportedFeatureMessage(feature, causes))
-  return { given, ofListeners, ignored }
+  return { rawValues, ofListeners, ignored }
 }
 
 function reportDuplicate(
@@ -108,9 +109,9 @@ function reportDuplicate(
   { allowsDuplicates }: Rules,
   { problems, notes }: Diagnostics
 ): void {
-  const places = `${name} is set twice (${known.where}, ${entry.where})`
-  if (!allowsDuplicates) problems.push(`${places}: remove one`)
-  else if (known.text !== entry.text) notes.push(`${places}: the last value is used`)
+  const duplicate = `${name} is set twice (${known.where}, ${entry.where})`
+  if (!allowsDuplicates) problems.push(`${duplicate}: remove one`)
+  else if (known.text !== entry.text) notes.push(`${duplicate}: the last value is used`)
 }
 
 /** Accepts YAML's number notations, such as 0x10, for numeric settings. Other values stay as written. */

@@ -200,12 +200,12 @@ export function clientAuthWarnings(
   const plain = 'ssl.client.auth'
   const global = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
   if (global.toLowerCase() === 'none') return []
-  const given = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
+  const configured = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
     name.toLowerCase()
   )
   return config.listeners.flatMap(({ name }, at) => {
     const own = `listener.name.${name.toLowerCase()}.${plain}`
-    if (config.protocols[at] !== 'SASL_SSL' || given.includes(own)) return []
+    if (config.protocols[at] !== 'SASL_SSL' || configured.includes(own)) return []
     const effect = `the SASL_SSL listener ${name} does not request a client certificate`
     return [`${effect}, because a global ${plain} does not apply to it (KIP-684): set ${own}=${global}, or =none`]
   })

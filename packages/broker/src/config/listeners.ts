@@ -73,10 +73,10 @@ export function parseListeners(
   { without, isPreset }: ListenerRules,
   problems: string[]
 ): ParsedListeners {
-  const isKept = ({ name }: ListenerAddress): boolean => !without.has(name)
+  const isServed = ({ name }: ListenerAddress): boolean => !without.has(name)
   const opened = parseAll('listeners', settings.listeners, problems)
-  const listeners = opened.filter(isKept)
-  const all = parseAll('advertised.listeners', settings['advertised.listeners'], problems).filter(isKept)
+  const listeners = opened.filter(isServed)
+  const all = parseAll('advertised.listeners', settings['advertised.listeners'], problems).filter(isServed)
   const fits = ({ name, port }: ListenerAddress): boolean =>
     listeners.some(listener => listener.name === name && listener.port === port)
   const advertised = isPreset ? all.filter(fits) : all

@@ -101,12 +101,16 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const layers = [...baseLayers, readEnvironment(environment, diagnostics, listeners), flags]
   diagnostics.problems.push(...flagDiagnostics.problems)
   diagnostics.notes.push(...flagDiagnostics.notes)
-  const given = new Map(layers.flatMap(layer => [...validSettings(layer, diagnostics.problems)]))
+  const rawValues = new Map(layers.flatMap(layer => [...validSettings(layer, diagnostics.problems)]))
   const ignored = new Map(layers.flatMap(layer => [...layer.ignored]))
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
   checkListenerOverrides(ofListeners, diagnostics.problems)
-  const isPreset = (name: SettingName): boolean => given.get(name) === preset.given.get(name)
-  const config = assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, diagnostics)
+  const isPreset = (name: SettingName): boolean => rawValues.get(name) === preset.rawValues.get(name)
+  const config = assemble(
+    { rawValues, ofListeners, ignored },
+    { environment, isPreset, willHaveClusterCa },
+    diagnostics
+  )
   return image === null ? config : Object.freeze({ ...config, scramUsers: image.scramUsers })
 }
 
@@ -121,9 +125,9 @@ interface LoadContext {
 }
 
 /** Returns the valid settings of one source, and reports the invalid ones even if another source overrides them. */
-function validSettings({ given }: Settings, problems: string[]): ReadonlyMap<SettingName, RawValue> {
-  const valid = new Map(given)
-  for (const [name, { text, where }] of given) {
+function validSettings({ rawValues }: Settings, problems: string[]): ReadonlyMap<SettingName, RawValue> {
+  const valid = new Map(rawValues)
+  for (const [name, { text, where }] of rawValues) {
     const setting = SETTINGS[name] as Setting<unknown>
     const parsed = setting.parse(text)
     if ('value' in parsed) continue
@@ -134,8 +138,8 @@ function validSettings({ given }: Settings, problems: string[]): ReadonlyMap<Set
   return valid
 }
 
-function checkListenerOverrides(given: ReadonlyMap<string, RawValue>, problems: string[]): void {
-  for (const [name, { text, where }] of given) {
+function checkListenerOverrides(rawValues: ReadonlyMap<string, RawValue>, problems: string[]): void {
+  for (const [name, { text, where }] of rawValues) {
     const setting = listenerSetting(name)?.setting
     const parsed = setting?.parse(text)
     if (parsed === undefined || 'value' in parsed) continue
@@ -145,11 +149,11 @@ function checkListenerOverrides(given: ReadonlyMap<string, RawValue>, problems: 
 }
 
 function assemble(
-  { given, ofListeners, ignored }: Settings,
+  { rawValues, ofListeners, ignored }: Settings,
   { environment, isPreset, willHaveClusterCa }: LoadContext,
   { problems, notes }: Diagnostics
 ): Config {
-  const entries = SETTING_NAMES.map(name => [name, valueOf(SETTINGS[name] as Setting<unknown>, given.get(name))])
+  const entries = SETTING_NAMES.map(name => [name, valueOf(SETTINGS[name] as Setting<unknown>, rawValues.get(name))])
   const parsed = Object.fromEntries(entries) as ConfigValues
   const values = Object.freeze({ ...parsed, ...expandPaths(parsed, environment, problems) })
   const { listeners, protocols, advertised, ...controllerInfo } = parseListeners(
@@ -185,13 +189,13 @@ function assemble(
     if (values[name] === 0) problems.push(`${name} is 0: must be 1 or more, or -1 for the default`)
   }
   if (problems.length > 0) throw new ConfigErrors(problems)
-  const sources = new Map([...given].map(([name, { where }]) => [name, where]))
+  const sources = new Map([...rawValues].map(([name, { where }]) => [name, where]))
   notes.push(...ignoredSettingNotes([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
   notes.push(...securityNotes({ values, listeners, protocols, ofListeners, cluster }, controllerInfo.controller))
   return Object.freeze({
     values,
     sources,
-    presets: new Set([...given.keys()].filter(isPreset)),
+    presets: new Set([...rawValues.keys()].filter(isPreset)),
     ignored,
     notes,
     listeners,
@@ -241,9 +245,9 @@ function expandPaths(
   }
 }
 
-function valueOf(setting: Setting<unknown>, given: RawValue | undefined): unknown {
-  if (given === undefined) return setting.default
-  const parsed = setting.parse(given.text)
+function valueOf(setting: Setting<unknown>, raw: RawValue | undefined): unknown {
+  if (raw === undefined) return setting.default
+  const parsed = setting.parse(raw.text)
   return 'value' in parsed ? parsed.value : setting.default
 }
 

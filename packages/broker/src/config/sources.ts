@@ -111,7 +111,7 @@ export function readEnvironment(
   }
   const sorted = classifyEntries(entries, { allowsDuplicates: true, unknown }, diagnostics)
   const debug = debugLevel(environment[DEBUG_VARIABLE] ?? '', diagnostics.problems)
-  return debug === null ? sorted : { ...sorted, given: new Map([...sorted.given, ['log.level', debug]]) }
+  return debug === null ? sorted : { ...sorted, rawValues: new Map([...sorted.rawValues, ['log.level', debug]]) }
 }
 
 function debugLevel(text: string, problems: string[]): { readonly text: string; readonly where: string } | null {

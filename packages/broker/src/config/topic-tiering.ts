@@ -43,10 +43,10 @@ function limitProblem(values: TopicValues, unit: Unit): string | null {
   const total = values[`retention.${unit}`]
   const local = values[`local.retention.${unit}`]
   if (local !== AS_TOTAL && local !== total) {
-    const given = `local.retention.${unit} is ${local}`
-    if (shorterLimit(local, total) !== local) return `${given}: must be at most retention.${unit}, ${total}, or -2`
+    const current = `local.retention.${unit} is ${local}`
+    if (shorterLimit(local, total) !== local) return `${current}: must be at most retention.${unit}, ${total}, or -2`
     if (values['remote.log.copy.disable'])
-      return `${given}: with remote.log.copy.disable=true it must equal retention.${unit}, ${total}, or be -2`
+      return `${current}: with remote.log.copy.disable=true it must equal retention.${unit}, ${total}, or be -2`
   }
   const lag = values[`remote.copy.lag.${unit}`]
   const limit = localLimit(values, unit)

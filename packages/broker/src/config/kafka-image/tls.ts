@@ -9,13 +9,13 @@ export function readTls(image: ImageVariables, listeners: readonly string[]): vo
   if (listeners.length === 0) return
   readSecretsDirectory(image)
   readBitnamiStores(image)
-  const setUnlessGiven = (name: string, variable: string): void => {
+  const setIfAbsent = (name: string, variable: string): void => {
     const found = image.textOrFile(variable)
     if (!image.settings.has(name)) image.set(name, found.text, found.variable)
   }
-  setUnlessGiven('ssl.client.auth', 'KAFKA_TLS_CLIENT_AUTH')
+  setIfAbsent('ssl.client.auth', 'KAFKA_TLS_CLIENT_AUTH')
   for (const name of listeners) {
-    setUnlessGiven(`listener.name.${name.toLowerCase()}.ssl.client.auth`, `KAFKA_TLS_${name}_CLIENT_AUTH`)
+    setIfAbsent(`listener.name.${name.toLowerCase()}.ssl.client.auth`, `KAFKA_TLS_${name}_CLIENT_AUTH`)
   }
 }
 

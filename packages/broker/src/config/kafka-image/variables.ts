@@ -24,12 +24,12 @@ export class ImageVariables {
   readonly #readFile: ReadFile
 
   constructor(environment: Environment, readFile: ReadFile) {
-    const given = Object.entries(environment)
+    const defined = Object.entries(environment)
       .filter(([name, text]) => text !== undefined && !isServiceVariable(name, text))
       .map(([name]) => name)
     // On its own, a name as general as CLUSTER_ID belongs to another program.
-    const isKafka = given.some(name => name.startsWith('KAFKA_'))
-    this.names = isKafka ? given.filter(name => name.startsWith('KAFKA_') || UNPREFIXED.test(name)).sort() : []
+    const isKafka = defined.some(name => name.startsWith('KAFKA_'))
+    this.names = isKafka ? defined.filter(name => name.startsWith('KAFKA_') || UNPREFIXED.test(name)).sort() : []
     this.#environment = environment
     this.#readFile = readFile
   }

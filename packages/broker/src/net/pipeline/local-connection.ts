@@ -60,7 +60,7 @@ export class LocalConnection {
     const frame = frameBody(encodeRequestFrame({ api, version, correlationId: nextCorrelationId(), clientId, body }))
     const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
     const exchange: Exchange = {
-      arrivedMs: pipeline.arrive(),
+      arrivedMs: pipeline.refreshClock(),
       bytesAtOnce: Number.POSITIVE_INFINITY,
       holdsBack: false,
       afterWrite: null,
@@ -69,7 +69,7 @@ export class LocalConnection {
       throttle() {},
       respond(parts) {
         resolve(frameBody(parts))
-        const nowMs = pipeline.arrive()
+        const nowMs = pipeline.refreshClock()
         exchange.onSent?.sent(nowMs, nowMs)
         exchange.afterWrite?.()
       },

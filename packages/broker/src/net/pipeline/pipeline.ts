@@ -123,7 +123,7 @@ export class Pipeline {
   }
 
   /** Reads the request clock for a frame that did not come from a socket. */
-  arrive(): number {
+  refreshClock(): number {
     return this.#options.clock.refresh()
   }
 

@@ -45,7 +45,7 @@ export interface TrailingBytes {
 /** What the pipeline reports, once per request. */
 export interface RequestProbe {
   /** Called before `started` if the request has trailing bytes. */
-  trailingBytes(surplus: TrailingBytes): void
+  trailingBytes(trailing: TrailingBytes): void
   /** The request is not handled. Its connection is closed, unless it is an ApiVersions request of a newer version. */
   rejected(reason: ParseErrorReason): void
   /** `request` is the decoded body, whose buffers are valid only during the call. */

@@ -157,9 +157,9 @@ function pemOf(disk: Disk, name: string, text: string): string {
 }
 
 /** Extracts PEM blocks and rewraps their lines, because PEM in a properties file is often one long line. */
-function pemBlocks(text: string, isWanted: (type: string) => boolean): readonly string[] {
+function pemBlocks(text: string, matchesType: (type: string) => boolean): readonly string[] {
   return [...text.matchAll(PEM_BLOCK)]
-    .filter(([, type = '']) => isWanted(type))
+    .filter(([, type = '']) => matchesType(type))
     .map(([whole, type = '', body = '']) => {
       // The headers of an encrypted key in the old form have to stay as they are.
       if (body.includes(':')) return `${whole}\n`

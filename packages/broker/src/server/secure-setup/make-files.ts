@@ -105,12 +105,12 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
 }
 
 /** The client config files contain absolute paths, which change after a restore. */
-function updateClientConfigPaths(files: SecureFiles, write: Write, wanted: string | undefined): void {
+function updateClientConfigPaths(files: SecureFiles, write: Write, requested: string | undefined): void {
   const all = [files.password, files.clientProperties, files.kcat]
   if (!all.every(file => fs.existsSync(file))) return
   const password = fs.readFileSync(files.password, 'utf8')
   const mechanism =
-    wanted ?? /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ?? SCRAM_MECHANISMS[0]
+    requested ?? /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ?? SCRAM_MECHANISMS[0]
   for (const [file, text] of [
     [files.clientProperties, javaClientConfig(files, password, mechanism)],
     [files.kcat, kcatConfig(files, password, mechanism)]

@@ -102,14 +102,14 @@ async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<C
   const { values, cluster } = config
   const listen = fixedAddress(cluster)
   const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
-  const alone = withIdentity(config, { nodeId, isJoining: false })
-  if (listen === null || waitMs === 0) return alone
+  const standalone = withIdentity(config, { nodeId, isJoining: false })
+  if (listen === null || waitMs === 0) return standalone
   const { sockets = await peerSockets(config, lookup) } = lookup
   const { awaitCaller, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
   const checkCancelled = (): void => throwIfAborted(cancelled)
   const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
-  if (caller === null) return alone
-  const ownId = alone.values['node.id']
+  if (caller === null) return standalone
+  const ownId = standalone.values['node.id']
   const clusterId = own?.clusterId ?? (values['cluster.id'] || caller.cluster)
   if (expectedNodeId(caller) !== ownId || caller.cluster !== clusterId) {
     const mismatch = `${describeCaller(caller)}, but this is broker ${ownId}${caller.cluster === clusterId ? '' : ` of cluster ${clusterId}`}`

@@ -92,8 +92,8 @@ export function createClusterView(options: ClusterViewOptions): Pick<BrokerConte
   const { view, clock, health, metrics, others } = options
   const checks = new SharedResult({ clock, ttlMs: CHECKS_MS, compute: async () => (await health.run()).checks })
   const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
-  const ask: OtherBrokers['call'] = (...call) => (others() ?? NO_OTHER_BROKERS).call(...call)
-  return { cluster: new GatheringView({ ...options, local, others: { call: ask } }), viewServices: local }
+  const call: OtherBrokers['call'] = (...args) => (others() ?? NO_OTHER_BROKERS).call(...args)
+  return { cluster: new GatheringView({ ...options, local, others: { call } }), viewServices: local }
 }
 
 /** Null: nothing is stored. `options.disk` is the disk as the caller gave it, before it is wrapped for metrics. */
