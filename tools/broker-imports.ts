@@ -107,6 +107,9 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'tiered-storage'
   ],
   'cluster-view': [
+    // Types only.
+    'admin/lag',
+    'console',
     'admin/acl',
     'cluster',
     'config',

@@ -49,6 +49,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin',
     'admin/changes',
     'admin/previews',
+    // Types only.
+    'admin/lag',
     'base',
     // Loaded by brokers that prove to each other who they are.
     'base/certificates',

@@ -1,6 +1,6 @@
 // Plans, starts and monitors partition reassignments.
 import { check } from '@streambus/client'
-import { alterPartitionReassignmentsApi } from '@streambus/protocol'
+import { type AlterPartitionReassignmentsResponse, alterPartitionReassignmentsApi } from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
 import type { ChangeArguments } from '../changes/changes.ts'
 import { counted } from '../format.ts'
@@ -98,12 +98,18 @@ export interface ReassignmentTarget extends PartitionRef {
   readonly target: readonly number[] | null
 }
 
+interface PartitionFailure {
+  readonly name: string
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
 /** Partitions succeed or fail individually, so this returns the failed ones in addition to the response. */
 export async function alterReassignments(
   sender: Sender,
   targets: readonly ReassignmentTarget[],
   options: { readonly timeoutMs?: number } = {}
-) {
+): Promise<{ response: AlterPartitionReassignmentsResponse; failures: PartitionFailure[] }> {
   const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, own]) => ({
     name,
     partitions: own.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))

@@ -1,6 +1,6 @@
 // Lists, creates and deletes ACLs, and reads the settings of the authorizer.
 import { check } from '@streambus/client'
-import { createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambus/protocol'
+import { type DeleteAclsResponse, type CreateAclsResponse, createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { Authorizer } from '../acl/authorizer.ts'
 import { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from '../acl/encoding.ts'
@@ -29,12 +29,12 @@ export function readAcls(sender: Sender): Promise<AclRule[] | null> {
 }
 
 /** Returns one result per ACL, in order. */
-export async function createAcls(sender: Sender, rules: readonly AclRule[]) {
+export async function createAcls(sender: Sender, rules: readonly AclRule[]): Promise<CreateAclsResponse['results']> {
   return (await sender.send(createAclsApi, { creations: rules.map(creationOf) })).results
 }
 
 /** Returns one result per ACL, in order. */
-export async function deleteAcls(sender: Sender, rules: readonly AclRule[]) {
+export async function deleteAcls(sender: Sender, rules: readonly AclRule[]): Promise<DeleteAclsResponse['filterResults']> {
   const { filterResults } = await sender.send(deleteAclsApi, { filters: rules.map(exactFilterOf) })
   return filterResults.map(result => {
     const { errorCode, errorMessage } = result.matchingAcls.find(acl => acl.errorCode !== 0) ?? result

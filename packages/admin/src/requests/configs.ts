@@ -1,6 +1,6 @@
 // Describes and alters the configs of topics, groups and brokers.
 import { check } from '@streambus/client'
-import {
+import { type IncrementalAlterConfigsResponse,
   type DescribeConfigsResponse,
   describeConfigsApi,
   incrementalAlterConfigsApi,
@@ -69,7 +69,7 @@ export async function settingsWithoutEffect(
 }
 
 /** Changes the given configs and leaves the others as they are (KIP-339). Returns one result per resource. */
-export async function incrementalAlterConfigs(sender: Sender, updates: readonly ConfigUpdate[], validateOnly: boolean) {
+export async function incrementalAlterConfigs(sender: Sender, updates: readonly ConfigUpdate[], validateOnly: boolean): Promise<IncrementalAlterConfigsResponse['responses']> {
   const resources = updates.map(({ type: resourceType, name: resourceName, changes }) => ({
     resourceType,
     resourceName,

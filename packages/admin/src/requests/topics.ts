@@ -1,6 +1,6 @@
 // Lists, creates, expands and deletes topics. Changes return one result per topic, whose error code the caller checks.
 import { check } from '@streambus/client'
-import { createPartitionsApi, createTopicsApi, deleteTopicsApi, metadataApi, ZERO_UUID } from '@streambus/protocol'
+import { type DeleteTopicsResponse, type CreatePartitionsResponse, type CreateTopicsResponse, createPartitionsApi, createTopicsApi, deleteTopicsApi, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { ConfigChange } from './configs.ts'
 import { type Sender, TIMEOUT_MS } from './sender.ts'
 
@@ -63,7 +63,7 @@ export async function createTopics(
   creations: readonly TopicCreation[],
   validateOnly: boolean,
   timeoutMs = TIMEOUT_MS
-) {
+): Promise<CreateTopicsResponse['topics']> {
   const topics = creations.map(({ name, partitions, replicationFactor, configs }) => ({
     name,
     numPartitions: partitions ?? -1,
@@ -80,12 +80,12 @@ export async function createPartitions(
   expansions: readonly { readonly name: string; readonly count: number }[],
   validateOnly: boolean,
   timeoutMs = TIMEOUT_MS
-) {
+): Promise<CreatePartitionsResponse['results']> {
   const topics = expansions.map(({ name, count }) => ({ name, count, assignments: null }))
   return (await sender.send(createPartitionsApi, { topics, timeoutMs, validateOnly })).results
 }
 
-export async function deleteTopics(sender: Sender, names: readonly string[], timeoutMs = TIMEOUT_MS) {
+export async function deleteTopics(sender: Sender, names: readonly string[], timeoutMs = TIMEOUT_MS): Promise<DeleteTopicsResponse['responses']> {
   // Version 6 replaces `topicNames` with `topics`.
   const hasTopicIds = ((await sender.versionOf(deleteTopicsApi)) ?? 0) >= 6
   const topics = hasTopicIds ? names.map(name => ({ name, topicId: ZERO_UUID })) : []

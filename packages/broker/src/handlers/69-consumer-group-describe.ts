@@ -11,7 +11,7 @@ import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const CLASSIC = 0
 const CONSUMER = 1
-const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not authorized to describe.'
+const HIDDEN_TOPICS = 'describing this group requires the Describe permission on all its assigned topics'
 
 type GroupResponse = ResponseOf<typeof consumerGroupDescribeApi>['groups'][number]
 type MemberResponse = GroupResponse['members'][number]
