@@ -14,17 +14,20 @@ export function offsetDeleteHandler(services: Services<'groups' | 'image'>): Han
       return { errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code, topics: [] }
     }
     const allowed = new Set(topics.filter(({ name }) => access.isAllowed('READ', 'TOPIC', name)))
-    const all = [...allowed].flatMap(({ name, partitions }) =>
-      partitions.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex }))
-    )
-    const known = all.filter(({ topic, partition }) => exists(topic, partition))
+    // Checked once, because a topic may be created or deleted while the coordinator writes.
+    const known = new Map<object, { topic: string; partition: number }>()
+    for (const { name: topic, partitions } of allowed) {
+      for (const entry of partitions)
+        if (exists(topic, entry.partitionIndex)) known.set(entry, { topic, partition: entry.partitionIndex })
+    }
     try {
-      const errors = (await groups.deleteOffsets(groupId, known)).values()
+      const errors = (await groups.deleteOffsets(groupId, [...known.values()])).values()
       const responses = topics.map(topic => ({
         name: topic.name,
-        partitions: topic.partitions.map(({ partitionIndex }) => {
+        partitions: topic.partitions.map(entry => {
+          const { partitionIndex } = entry
           if (!allowed.has(topic)) return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
-          const error = exists(topic.name, partitionIndex) ? errors.next().value : undefined
+          const error = known.has(entry) ? errors.next().value : undefined
           return { partitionIndex, errorCode: Errors[error ?? 'UNKNOWN_TOPIC_OR_PARTITION'].code }
         })
       }))
