@@ -33,10 +33,10 @@ function describe({ scramUsers }: MetadataImage, user: string, isRepeated: boole
     return credential === undefined ? [] : [{ mechanism, iterations: credential.iterations }]
   })
   if (isRepeated) {
-    const errorMessage = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`
+    const errorMessage = `user ${user} appears twice in the request`
     return { user, errorCode: Errors.DUPLICATE_RESOURCE.code, errorMessage, credentialInfos: [] }
   }
   if (credentialInfos.length > 0) return { user, errorCode: Errors.NONE.code, errorMessage: null, credentialInfos }
-  const errorMessage = `Attempt to describe a user credential that does not exist: ${user}`
+  const errorMessage = `user ${user} has no SCRAM credentials`
   return { user, errorCode: Errors.RESOURCE_NOT_FOUND.code, errorMessage, credentialInfos }
 }
