@@ -8,6 +8,7 @@ import {
   type Message,
   message,
   records,
+  responseTo,
   string,
   struct,
   uuid
@@ -38,40 +39,35 @@ export type ProduceRequest = Message<typeof produceRequest>
  * No response at all is sent for acks 0. `currentLeader` and `nodeEndpoints` spare the client a metadata round
  * trip (KIP-951).
  */
-export const produceResponse = message({
-  name: 'ProduceResponse',
-  versions: '3-13',
-  flexible: '9+',
-  fields: [
-    array('responses', [
-      string('name', { until: 12, ignorable: true }),
-      uuid('topicId', { since: 13, ignorable: true }),
-      array('partitionResponses', [
-        int32('index'),
-        int16('errorCode'),
-        int64('baseOffset'),
-        int64('logAppendTimeMs', { fallback: -1, ignorable: true }),
-        int64('logStartOffset', { since: 5, fallback: -1, ignorable: true }),
-        array(
-          'recordErrors',
-          [int32('batchIndex'), string('batchIndexErrorMessage', { nullable: '0+', fallback: null })],
-          { since: 8, ignorable: true }
-        ),
-        string('errorMessage', { since: 8, nullable: '0+', fallback: null, ignorable: true }),
-        struct('currentLeader', [int32('leaderId', { fallback: -1 }), int32('leaderEpoch', { fallback: -1 })], {
-          since: 10,
-          tag: 0
-        })
-      ])
-    ]),
-    int32('throttleTimeMs', { fallback: 0, ignorable: true }),
-    array(
-      'nodeEndpoints',
-      [int32('nodeId'), string('host'), int32('port'), string('rack', { nullable: '0+', fallback: null })],
-      { since: 10, tag: 0 }
-    )
-  ]
-})
+export const produceResponse = responseTo(produceRequest, [
+  array('responses', [
+    string('name', { until: 12, ignorable: true }),
+    uuid('topicId', { since: 13, ignorable: true }),
+    array('partitionResponses', [
+      int32('index'),
+      int16('errorCode'),
+      int64('baseOffset'),
+      int64('logAppendTimeMs', { fallback: -1, ignorable: true }),
+      int64('logStartOffset', { since: 5, fallback: -1, ignorable: true }),
+      array(
+        'recordErrors',
+        [int32('batchIndex'), string('batchIndexErrorMessage', { nullable: '0+', fallback: null })],
+        { since: 8, ignorable: true }
+      ),
+      string('errorMessage', { since: 8, nullable: '0+', fallback: null, ignorable: true }),
+      struct('currentLeader', [int32('leaderId', { fallback: -1 }), int32('leaderEpoch', { fallback: -1 })], {
+        since: 10,
+        tag: 0
+      })
+    ])
+  ]),
+  int32('throttleTimeMs', { fallback: 0, ignorable: true }),
+  array(
+    'nodeEndpoints',
+    [int32('nodeId'), string('host'), int32('port'), string('rack', { nullable: '0+', fallback: null })],
+    { since: 10, tag: 0 }
+  )
+])
 export type ProduceResponse = Message<typeof produceResponse>
 
 // librdkafka up to 2.11.0 sends uncompressed unless 0 is advertised; Kafka does the same (KAFKA-18659).

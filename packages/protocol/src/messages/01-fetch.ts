@@ -9,6 +9,7 @@ import {
   type Message,
   message,
   records,
+  responseTo,
   string,
   struct,
   uuid
@@ -75,57 +76,52 @@ export const fetchRequest = message({
 export type FetchRequest = Message<typeof fetchRequest>
 
 /** `abortedTransactions` is null for read_uncommitted. Empty `records` are sent with length 0, not as null. */
-export const fetchResponse = message({
-  name: 'FetchResponse',
-  versions: '4-18',
-  flexible: '12+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0, ignorable: true }),
-    int16('errorCode', { since: 7, ignorable: true }),
-    int32('sessionId', { since: 7, fallback: 0 }),
-    array('responses', [
-      string('topic', { until: 12, ignorable: true }),
-      uuid('topicId', { since: 13, ignorable: true }),
-      array('partitions', [
-        int32('partitionIndex'),
-        int16('errorCode'),
-        int64('highWatermark'),
-        int64('lastStableOffset', { fallback: -1, ignorable: true }),
-        int64('logStartOffset', { since: 5, fallback: -1, ignorable: true }),
-        struct('divergingEpoch', [int32('epoch', { fallback: -1 }), int64('endOffset', { fallback: -1 })], {
-          since: 12,
-          tag: 0
-        }),
-        struct('currentLeader', [int32('leaderId', { fallback: -1 }), int32('leaderEpoch', { fallback: -1 })], {
-          since: 12,
-          tag: 1
-        }),
-        struct('snapshotId', [int64('endOffset', { fallback: -1 }), int32('epoch', { fallback: -1 })], {
-          since: 12,
-          tag: 2
-        }),
-        // Not Kafka's: sent to StreamBus followers only. The tag is far above those that Kafka assigns.
-        struct(
-          'compaction',
-          [
-            int64('purgeLimit', { fallback: 0 }),
-            int64('purgedOffset', { fallback: 0 }),
-            int64('divergingGapEnd', { fallback: -1 })
-          ],
-          { since: 12, tag: 10_000 }
-        ),
-        array('abortedTransactions', [int64('producerId'), int64('firstOffset')], { nullable: '0+', ignorable: true }),
-        int32('preferredReadReplica', { since: 11, fallback: -1 }),
-        records('records', { nullable: '0+' })
-      ])
-    ]),
-    array(
-      'nodeEndpoints',
-      [int32('nodeId'), string('host'), int32('port'), string('rack', { nullable: '0+', fallback: null })],
-      { since: 16, tag: 0 }
-    )
-  ]
-})
+export const fetchResponse = responseTo(fetchRequest, [
+  int32('throttleTimeMs', { fallback: 0, ignorable: true }),
+  int16('errorCode', { since: 7, ignorable: true }),
+  int32('sessionId', { since: 7, fallback: 0 }),
+  array('responses', [
+    string('topic', { until: 12, ignorable: true }),
+    uuid('topicId', { since: 13, ignorable: true }),
+    array('partitions', [
+      int32('partitionIndex'),
+      int16('errorCode'),
+      int64('highWatermark'),
+      int64('lastStableOffset', { fallback: -1, ignorable: true }),
+      int64('logStartOffset', { since: 5, fallback: -1, ignorable: true }),
+      struct('divergingEpoch', [int32('epoch', { fallback: -1 }), int64('endOffset', { fallback: -1 })], {
+        since: 12,
+        tag: 0
+      }),
+      struct('currentLeader', [int32('leaderId', { fallback: -1 }), int32('leaderEpoch', { fallback: -1 })], {
+        since: 12,
+        tag: 1
+      }),
+      struct('snapshotId', [int64('endOffset', { fallback: -1 }), int32('epoch', { fallback: -1 })], {
+        since: 12,
+        tag: 2
+      }),
+      // Not Kafka's: sent to StreamBus followers only. The tag is far above those that Kafka assigns.
+      struct(
+        'compaction',
+        [
+          int64('purgeLimit', { fallback: 0 }),
+          int64('purgedOffset', { fallback: 0 }),
+          int64('divergingGapEnd', { fallback: -1 })
+        ],
+        { since: 12, tag: 10_000 }
+      ),
+      array('abortedTransactions', [int64('producerId'), int64('firstOffset')], { nullable: '0+', ignorable: true }),
+      int32('preferredReadReplica', { since: 11, fallback: -1 }),
+      records('records', { nullable: '0+' })
+    ])
+  ]),
+  array(
+    'nodeEndpoints',
+    [int32('nodeId'), string('host'), int32('port'), string('rack', { nullable: '0+', fallback: null })],
+    { since: 16, tag: 0 }
+  )
+])
 export type FetchResponse = Message<typeof fetchResponse>
 
 export const fetchApi = api(1, fetchRequest, fetchResponse)

@@ -1,5 +1,5 @@
 // Tables of the OffsetCommit request and response.
-import { api, array, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
 /** A non-member commits with generation −1 and no member id. Topic ids replace names from version 10. */
 export const offsetCommitRequest = message({
@@ -27,19 +27,14 @@ export const offsetCommitRequest = message({
 export type OffsetCommitRequest = Message<typeof offsetCommitRequest>
 
 /** Has an error code per partition, and no top-level error. */
-export const offsetCommitResponse = message({
-  name: 'OffsetCommitResponse',
-  versions: '2-10',
-  flexible: '8+',
-  fields: [
-    int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
-    array('topics', [
-      string('name', { until: 9, ignorable: true }),
-      uuid('topicId', { since: 10, ignorable: true }),
-      array('partitions', [int32('partitionIndex'), int16('errorCode')])
-    ])
-  ]
-})
+export const offsetCommitResponse = responseTo(offsetCommitRequest, [
+  int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
+  array('topics', [
+    string('name', { until: 9, ignorable: true }),
+    uuid('topicId', { since: 10, ignorable: true }),
+    array('partitions', [int32('partitionIndex'), int16('errorCode')])
+  ])
+])
 export type OffsetCommitResponse = Message<typeof offsetCommitResponse>
 
 export const offsetCommitApi = api(8, offsetCommitRequest, offsetCommitResponse)

@@ -1,5 +1,17 @@
 // Tables of the OffsetFetch request and response.
-import { api, array, boolean, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  uuid
+} from '../schema/index.ts'
 
 /** Names one group up to version 7, and a list from 8. Null topics select all of the group's offsets. */
 export const offsetFetchRequest = message({
@@ -36,52 +48,47 @@ export const offsetFetchRequest = message({
 export type OffsetFetchRequest = Message<typeof offsetFetchRequest>
 
 /** Offset −1 with no error: nothing is committed. */
-export const offsetFetchResponse = message({
-  name: 'OffsetFetchResponse',
-  versions: '1-10',
-  flexible: '6+',
-  fields: [
-    int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
-    array(
-      'topics',
-      [
-        string('name', { until: 7 }),
-        array(
-          'partitions',
-          [
-            int32('partitionIndex', { until: 7 }),
-            int64('committedOffset', { until: 7 }),
-            int32('committedLeaderEpoch', { since: 5, until: 7, fallback: -1, ignorable: true }),
-            string('metadata', { until: 7, nullable: '0+' }),
-            int16('errorCode', { until: 7 })
-          ],
-          { until: 7 }
-        )
-      ],
-      { until: 7 }
-    ),
-    int16('errorCode', { since: 2, until: 7, fallback: 0, ignorable: true }),
-    array(
-      'groups',
-      [
-        string('groupId'),
-        array('topics', [
-          string('name', { until: 9, ignorable: true }),
-          uuid('topicId', { since: 10, ignorable: true }),
-          array('partitions', [
-            int32('partitionIndex'),
-            int64('committedOffset'),
-            int32('committedLeaderEpoch', { fallback: -1, ignorable: true }),
-            string('metadata', { nullable: '0+' }),
-            int16('errorCode')
-          ])
-        ]),
-        int16('errorCode', { fallback: 0 })
-      ],
-      { since: 8 }
-    )
-  ]
-})
+export const offsetFetchResponse = responseTo(offsetFetchRequest, [
+  int32('throttleTimeMs', { since: 3, fallback: 0, ignorable: true }),
+  array(
+    'topics',
+    [
+      string('name', { until: 7 }),
+      array(
+        'partitions',
+        [
+          int32('partitionIndex', { until: 7 }),
+          int64('committedOffset', { until: 7 }),
+          int32('committedLeaderEpoch', { since: 5, until: 7, fallback: -1, ignorable: true }),
+          string('metadata', { until: 7, nullable: '0+' }),
+          int16('errorCode', { until: 7 })
+        ],
+        { until: 7 }
+      )
+    ],
+    { until: 7 }
+  ),
+  int16('errorCode', { since: 2, until: 7, fallback: 0, ignorable: true }),
+  array(
+    'groups',
+    [
+      string('groupId'),
+      array('topics', [
+        string('name', { until: 9, ignorable: true }),
+        uuid('topicId', { since: 10, ignorable: true }),
+        array('partitions', [
+          int32('partitionIndex'),
+          int64('committedOffset'),
+          int32('committedLeaderEpoch', { fallback: -1, ignorable: true }),
+          string('metadata', { nullable: '0+' }),
+          int16('errorCode')
+        ])
+      ]),
+      int16('errorCode', { fallback: 0 })
+    ],
+    { since: 8 }
+  )
+])
 export type OffsetFetchResponse = Message<typeof offsetFetchResponse>
 
 export const offsetFetchApi = api(9, offsetFetchRequest, offsetFetchResponse)

@@ -1,5 +1,5 @@
 // Tables of the ApiVersions request and response.
-import { api, array, boolean, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /**
  * The first request of nearly every client. Version 3 names the client software (KIP-511). Version 5 may name the
@@ -19,28 +19,23 @@ export const apiVersionsRequest = message({
 export type ApiVersionsRequest = Message<typeof apiVersionsRequest>
 
 /** Its response header is always v0. In version 3 a feature whose minimum is 0 must be left out (KAFKA-17011). */
-export const apiVersionsResponse = message({
-  name: 'ApiVersionsResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: [
-    int16('errorCode'),
-    array('apiKeys', [int16('apiKey'), int16('minVersion'), int16('maxVersion')]),
-    int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
-    array('supportedFeatures', [string('name'), int16('minVersion'), int16('maxVersion')], {
-      since: 3,
-      tag: 0,
-      ignorable: true
-    }),
-    int64('finalizedFeaturesEpoch', { since: 3, tag: 1, fallback: -1, ignorable: true }),
-    array('finalizedFeatures', [string('name'), int16('maxVersionLevel'), int16('minVersionLevel')], {
-      since: 3,
-      tag: 2,
-      ignorable: true
-    }),
-    boolean('zkMigrationReady', { since: 3, tag: 3, fallback: false, ignorable: true })
-  ]
-})
+export const apiVersionsResponse = responseTo(apiVersionsRequest, [
+  int16('errorCode'),
+  array('apiKeys', [int16('apiKey'), int16('minVersion'), int16('maxVersion')]),
+  int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
+  array('supportedFeatures', [string('name'), int16('minVersion'), int16('maxVersion')], {
+    since: 3,
+    tag: 0,
+    ignorable: true
+  }),
+  int64('finalizedFeaturesEpoch', { since: 3, tag: 1, fallback: -1, ignorable: true }),
+  array('finalizedFeatures', [string('name'), int16('maxVersionLevel'), int16('minVersionLevel')], {
+    since: 3,
+    tag: 2,
+    ignorable: true
+  }),
+  boolean('zkMigrationReady', { since: 3, tag: 3, fallback: false, ignorable: true })
+])
 export type ApiVersionsResponse = Message<typeof apiVersionsResponse>
 
 export const apiVersionsApi = api(18, apiVersionsRequest, apiVersionsResponse)

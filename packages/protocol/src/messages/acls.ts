@@ -1,5 +1,5 @@
 // Message tables of DescribeAcls (29), CreateAcls (30) and DeleteAcls (31).
-import { api, array, fields, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, fields, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** The filter fields of DescribeAcls and DeleteAcls. Null matches any value. */
 const ACL_FILTER = fields(
@@ -20,22 +20,17 @@ export const describeAclsRequest = message({
 })
 export type DescribeAclsRequest = Message<typeof describeAclsRequest>
 
-export const describeAclsResponse = message({
-  name: 'DescribeAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array('resources', [
-      int8('resourceType'),
-      string('resourceName'),
-      int8('patternType', { since: 1, fallback: 3 }),
-      array('acls', [string('principal'), string('host'), int8('operation'), int8('permissionType')])
-    ])
-  ]
-})
+export const describeAclsResponse = responseTo(describeAclsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('resources', [
+    int8('resourceType'),
+    string('resourceName'),
+    int8('patternType', { since: 1, fallback: 3 }),
+    array('acls', [string('principal'), string('host'), int8('operation'), int8('permissionType')])
+  ])
+])
 export type DescribeAclsResponse = Message<typeof describeAclsResponse>
 
 export const describeAclsApi = api(29, describeAclsRequest, describeAclsResponse)
@@ -58,15 +53,10 @@ export const createAclsRequest = message({
 })
 export type CreateAclsRequest = Message<typeof createAclsRequest>
 
-export const createAclsResponse = message({
-  name: 'CreateAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('results', [int16('errorCode'), string('errorMessage', { nullable: '0+' })])
-  ]
-})
+export const createAclsResponse = responseTo(createAclsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('results', [int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+])
 export type CreateAclsResponse = Message<typeof createAclsResponse>
 
 export const createAclsApi = api(30, createAclsRequest, createAclsResponse)
@@ -79,29 +69,24 @@ export const deleteAclsRequest = message({
 })
 export type DeleteAclsRequest = Message<typeof deleteAclsRequest>
 
-export const deleteAclsResponse = message({
-  name: 'DeleteAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('filterResults', [
+export const deleteAclsResponse = responseTo(deleteAclsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('filterResults', [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    array('matchingAcls', [
       int16('errorCode'),
       string('errorMessage', { nullable: '0+' }),
-      array('matchingAcls', [
-        int16('errorCode'),
-        string('errorMessage', { nullable: '0+' }),
-        int8('resourceType'),
-        string('resourceName'),
-        int8('patternType', { since: 1, fallback: 3 }),
-        string('principal'),
-        string('host'),
-        int8('operation'),
-        int8('permissionType')
-      ])
+      int8('resourceType'),
+      string('resourceName'),
+      int8('patternType', { since: 1, fallback: 3 }),
+      string('principal'),
+      string('host'),
+      int8('operation'),
+      int8('permissionType')
     ])
-  ]
-})
+  ])
+])
 export type DeleteAclsResponse = Message<typeof deleteAclsResponse>
 
 export const deleteAclsApi = api(31, deleteAclsRequest, deleteAclsResponse)

@@ -10,6 +10,7 @@ import {
   int64,
   type Message,
   message,
+  responseTo,
   string,
   uuid
 } from '../schema/index.ts'
@@ -23,27 +24,22 @@ const exportMetadataRequest = message({
 export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
 
 /** Partitions are in index order. `records` are the encoded metadata records, secrets included; empty if not wanted. */
-const exportMetadataResponse = message({
-  name: 'ExportMetadataResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    string('clusterId'),
-    array('brokerIds', 'int32'),
-    array('topics', [
-      string('name'),
-      uuid('topicId'),
-      boolean('isCompacted'),
-      int64('deleteRetentionMs'),
-      int32('segmentBytes'),
-      array('partitions', [int32('leaderId'), int32('leaderEpoch')])
-    ]),
-    bytes('records')
-  ]
-})
+const exportMetadataResponse = responseTo(exportMetadataRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  string('clusterId'),
+  array('brokerIds', 'int32'),
+  array('topics', [
+    string('name'),
+    uuid('topicId'),
+    boolean('isCompacted'),
+    int64('deleteRetentionMs'),
+    int32('segmentBytes'),
+    array('partitions', [int32('leaderId'), int32('leaderEpoch')])
+  ]),
+  bytes('records')
+])
 export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 
 export const exportMetadataApi = api(1000, exportMetadataRequest, exportMetadataResponse)
@@ -58,17 +54,12 @@ const holdCommitsRequest = message({
 export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
 
 /** `shards`: the partitions of `__transaction_state` that this broker had loaded when the hold began. */
-const holdCommitsResponse = message({
-  name: 'HoldCommitsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array('shards', [int32('partitionIndex'), int32('leaderEpoch')])
-  ]
-})
+const holdCommitsResponse = responseTo(holdCommitsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('shards', [int32('partitionIndex'), int32('leaderEpoch')])
+])
 export type HoldCommitsResponse = Message<typeof holdCommitsResponse>
 
 export const holdCommitsApi = api(1001, holdCommitsRequest, holdCommitsResponse)

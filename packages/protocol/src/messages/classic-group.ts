@@ -1,5 +1,5 @@
 // Message tables of JoinGroup (11), Heartbeat (12), LeaveGroup (13) and SyncGroup (14).
-import { api, array, boolean, bytes, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, bytes, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** The metadata is opaque to the broker. Version 0 uses the session timeout as the rebalance timeout. */
 export const joinGroupRequest = message({
@@ -20,26 +20,21 @@ export const joinGroupRequest = message({
 export type JoinGroupRequest = Message<typeof joinGroupRequest>
 
 /** Only the leader gets the members. */
-export const joinGroupResponse = message({
-  name: 'JoinGroupResponse',
-  versions: '0-9',
-  flexible: '6+',
-  fields: [
-    int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
-    int16('errorCode'),
-    int32('generationId', { fallback: -1 }),
-    string('protocolType', { since: 7, nullable: '0+', fallback: null, ignorable: true }),
-    string('protocolName', { nullable: '7+' }),
-    string('leader'),
-    boolean('skipAssignment', { since: 9, fallback: false }),
+export const joinGroupResponse = responseTo(joinGroupRequest, [
+  int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
+  int16('errorCode'),
+  int32('generationId', { fallback: -1 }),
+  string('protocolType', { since: 7, nullable: '0+', fallback: null, ignorable: true }),
+  string('protocolName', { nullable: '7+' }),
+  string('leader'),
+  boolean('skipAssignment', { since: 9, fallback: false }),
+  string('memberId'),
+  array('members', [
     string('memberId'),
-    array('members', [
-      string('memberId'),
-      string('groupInstanceId', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
-      bytes('metadata')
-    ])
-  ]
-})
+    string('groupInstanceId', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
+    bytes('metadata')
+  ])
+])
 export type JoinGroupResponse = Message<typeof joinGroupResponse>
 
 export const joinGroupApi = api(11, joinGroupRequest, joinGroupResponse)
@@ -58,12 +53,10 @@ export const heartbeatRequest = message({
 export type HeartbeatRequest = Message<typeof heartbeatRequest>
 
 /** REBALANCE_IN_PROGRESS: the member has to join again. */
-export const heartbeatResponse = message({
-  name: 'HeartbeatResponse',
-  versions: '0-4',
-  flexible: '4+',
-  fields: [int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }), int16('errorCode')]
-})
+export const heartbeatResponse = responseTo(heartbeatRequest, [
+  int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
+  int16('errorCode')
+])
 export type HeartbeatResponse = Message<typeof heartbeatResponse>
 
 export const heartbeatApi = api(12, heartbeatRequest, heartbeatResponse)
@@ -90,18 +83,13 @@ export const leaveGroupRequest = message({
 export type LeaveGroupRequest = Message<typeof leaveGroupRequest>
 
 /** An error for each member from version 3. */
-export const leaveGroupResponse = message({
-  name: 'LeaveGroupResponse',
-  versions: '0-5',
-  flexible: '4+',
-  fields: [
-    int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
-    int16('errorCode'),
-    array('members', [string('memberId'), string('groupInstanceId', { nullable: '0+' }), int16('errorCode')], {
-      since: 3
-    })
-  ]
-})
+export const leaveGroupResponse = responseTo(leaveGroupRequest, [
+  int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
+  int16('errorCode'),
+  array('members', [string('memberId'), string('groupInstanceId', { nullable: '0+' }), int16('errorCode')], {
+    since: 3
+  })
+])
 export type LeaveGroupResponse = Message<typeof leaveGroupResponse>
 
 export const leaveGroupApi = api(13, leaveGroupRequest, leaveGroupResponse)
@@ -124,18 +112,13 @@ export const syncGroupRequest = message({
 export type SyncGroupRequest = Message<typeof syncGroupRequest>
 
 /** The member's assignment, opaque to the broker. */
-export const syncGroupResponse = message({
-  name: 'SyncGroupResponse',
-  versions: '0-5',
-  flexible: '4+',
-  fields: [
-    int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
-    int16('errorCode'),
-    string('protocolType', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
-    string('protocolName', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
-    bytes('assignment')
-  ]
-})
+export const syncGroupResponse = responseTo(syncGroupRequest, [
+  int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
+  int16('errorCode'),
+  string('protocolType', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
+  string('protocolName', { since: 5, nullable: '0+', fallback: null, ignorable: true }),
+  bytes('assignment')
+])
 export type SyncGroupResponse = Message<typeof syncGroupResponse>
 
 export const syncGroupApi = api(14, syncGroupRequest, syncGroupResponse)

@@ -1,5 +1,17 @@
 // Message tables of DescribeClientQuotas (48) and AlterClientQuotas (49).
-import { api, array, boolean, float64, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  float64,
+  int8,
+  int16,
+  int32,
+  type Message,
+  message,
+  responseTo,
+  string
+} from '../schema/index.ts'
 
 export const describeClientQuotasRequest = message({
   name: 'DescribeClientQuotasRequest',
@@ -12,24 +24,19 @@ export const describeClientQuotasRequest = message({
 })
 export type DescribeClientQuotasRequest = Message<typeof describeClientQuotasRequest>
 
-export const describeClientQuotasResponse = message({
-  name: 'DescribeClientQuotasResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array(
-      'entries',
-      [
-        array('entity', [string('entityType'), string('entityName', { nullable: '0+' })]),
-        array('values', [string('key'), float64('value')])
-      ],
-      { nullable: '0+' }
-    )
-  ]
-})
+export const describeClientQuotasResponse = responseTo(describeClientQuotasRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array(
+    'entries',
+    [
+      array('entity', [string('entityType'), string('entityName', { nullable: '0+' })]),
+      array('values', [string('key'), float64('value')])
+    ],
+    { nullable: '0+' }
+  )
+])
 export type DescribeClientQuotasResponse = Message<typeof describeClientQuotasResponse>
 
 export const describeClientQuotasApi = api(48, describeClientQuotasRequest, describeClientQuotasResponse)
@@ -48,19 +55,14 @@ export const alterClientQuotasRequest = message({
 })
 export type AlterClientQuotasRequest = Message<typeof alterClientQuotasRequest>
 
-export const alterClientQuotasResponse = message({
-  name: 'AlterClientQuotasResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('entries', [
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+' }),
-      array('entity', [string('entityType'), string('entityName', { nullable: '0+' })])
-    ])
-  ]
-})
+export const alterClientQuotasResponse = responseTo(alterClientQuotasRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('entries', [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    array('entity', [string('entityType'), string('entityName', { nullable: '0+' })])
+  ])
+])
 export type AlterClientQuotasResponse = Message<typeof alterClientQuotasResponse>
 
 export const alterClientQuotasApi = api(49, alterClientQuotasRequest, alterClientQuotasResponse)

@@ -1,5 +1,5 @@
 // Message tables of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
-import { api, array, boolean, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null partitions mean all. `electionType` 0 elects the preferred replica, 1 any live one where there is no leader. */
 export const electLeadersRequest = message({
@@ -14,19 +14,14 @@ export const electLeadersRequest = message({
 })
 export type ElectLeadersRequest = Message<typeof electLeadersRequest>
 
-export const electLeadersResponse = message({
-  name: 'ElectLeadersResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode', { since: 1 }),
-    array('replicaElectionResults', [
-      string('topic'),
-      array('partitionResult', [int32('partitionId'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
-    ])
-  ]
-})
+export const electLeadersResponse = responseTo(electLeadersRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode', { since: 1 }),
+  array('replicaElectionResults', [
+    string('topic'),
+    array('partitionResult', [int32('partitionId'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+  ])
+])
 export type ElectLeadersResponse = Message<typeof electLeadersResponse>
 
 export const electLeadersApi = api(43, electLeadersRequest, electLeadersResponse)
@@ -50,20 +45,15 @@ export const updateFeaturesRequest = message({
 export type UpdateFeaturesRequest = Message<typeof updateFeaturesRequest>
 
 /** All features have changed, or none. */
-export const updateFeaturesResponse = message({
-  name: 'UpdateFeaturesResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array('results', [string('feature'), int16('errorCode'), string('errorMessage', { nullable: '0+' })], {
-      until: 1,
-      ignorable: true
-    })
-  ]
-})
+export const updateFeaturesResponse = responseTo(updateFeaturesRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('results', [string('feature'), int16('errorCode'), string('errorMessage', { nullable: '0+' })], {
+    until: 1,
+    ignorable: true
+  })
+])
 export type UpdateFeaturesResponse = Message<typeof updateFeaturesResponse>
 
 export const updateFeaturesApi = api(57, updateFeaturesRequest, updateFeaturesResponse)
@@ -82,27 +72,22 @@ export const describeClusterRequest = message({
 export type DescribeClusterRequest = Message<typeof describeClusterRequest>
 
 /** The brokers, and −1 for a controller that is not known. */
-export const describeClusterResponse = message({
-  name: 'DescribeClusterResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+', fallback: null }),
-    int8('endpointType', { since: 1, fallback: 1 }),
-    string('clusterId'),
-    int32('controllerId', { fallback: -1 }),
-    array('brokers', [
-      int32('brokerId'),
-      string('host'),
-      int32('port'),
-      string('rack', { nullable: '0+', fallback: null }),
-      boolean('isFenced', { since: 2 })
-    ]),
-    int32('clusterAuthorizedOperations', { fallback: -2147483648 })
-  ]
-})
+export const describeClusterResponse = responseTo(describeClusterRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+', fallback: null }),
+  int8('endpointType', { since: 1, fallback: 1 }),
+  string('clusterId'),
+  int32('controllerId', { fallback: -1 }),
+  array('brokers', [
+    int32('brokerId'),
+    string('host'),
+    int32('port'),
+    string('rack', { nullable: '0+', fallback: null }),
+    boolean('isFenced', { since: 2 })
+  ]),
+  int32('clusterAuthorizedOperations', { fallback: -2147483648 })
+])
 export type DescribeClusterResponse = Message<typeof describeClusterResponse>
 
 export const describeClusterApi = api(60, describeClusterRequest, describeClusterResponse)
@@ -115,12 +100,11 @@ export const unregisterBrokerRequest = message({
 })
 export type UnregisterBrokerRequest = Message<typeof unregisterBrokerRequest>
 
-export const unregisterBrokerResponse = message({
-  name: 'UnregisterBrokerResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [int32('throttleTimeMs', { fallback: 0 }), int16('errorCode'), string('errorMessage', { nullable: '0+' })]
-})
+export const unregisterBrokerResponse = responseTo(unregisterBrokerRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' })
+])
 export type UnregisterBrokerResponse = Message<typeof unregisterBrokerResponse>
 
 export const unregisterBrokerApi = api(64, unregisterBrokerRequest, unregisterBrokerResponse)

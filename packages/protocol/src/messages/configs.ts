@@ -1,5 +1,5 @@
 // Message tables of DescribeConfigs (32), AlterConfigs (33), IncrementalAlterConfigs (44) and ListConfigResources (74).
-import { api, array, boolean, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null keys mean all of them. Resource types: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group. */
 export const describeConfigsRequest = message({
@@ -19,30 +19,25 @@ export const describeConfigsRequest = message({
 export type DescribeConfigsRequest = Message<typeof describeConfigsRequest>
 
 /** A sensitive value is null. Sources and types are numbers of Kafka's own enumerations. */
-export const describeConfigsResponse = message({
-  name: 'DescribeConfigsResponse',
-  versions: '1-4',
-  flexible: '4+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('results', [
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+' }),
-      int8('resourceType'),
-      string('resourceName'),
-      array('configs', [
-        string('name'),
-        string('value', { nullable: '0+' }),
-        boolean('readOnly'),
-        int8('configSource', { fallback: -1, ignorable: true }),
-        boolean('isSensitive'),
-        array('synonyms', [string('name'), string('value', { nullable: '0+' }), int8('source')], { ignorable: true }),
-        int8('configType', { since: 3, fallback: 0, ignorable: true }),
-        string('documentation', { since: 3, nullable: '0+', ignorable: true })
-      ])
+export const describeConfigsResponse = responseTo(describeConfigsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('results', [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    int8('resourceType'),
+    string('resourceName'),
+    array('configs', [
+      string('name'),
+      string('value', { nullable: '0+' }),
+      boolean('readOnly'),
+      int8('configSource', { fallback: -1, ignorable: true }),
+      boolean('isSensitive'),
+      array('synonyms', [string('name'), string('value', { nullable: '0+' }), int8('source')], { ignorable: true }),
+      int8('configType', { since: 3, fallback: 0, ignorable: true }),
+      string('documentation', { since: 3, nullable: '0+', ignorable: true })
     ])
-  ]
-})
+  ])
+])
 export type DescribeConfigsResponse = Message<typeof describeConfigsResponse>
 
 export const describeConfigsApi = api(32, describeConfigsRequest, describeConfigsResponse)
@@ -64,20 +59,15 @@ export const alterConfigsRequest = message({
 export type AlterConfigsRequest = Message<typeof alterConfigsRequest>
 
 /** One result per resource. */
-export const alterConfigsResponse = message({
-  name: 'AlterConfigsResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('responses', [
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+' }),
-      int8('resourceType'),
-      string('resourceName')
-    ])
-  ]
-})
+export const alterConfigsResponse = responseTo(alterConfigsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('responses', [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    int8('resourceType'),
+    string('resourceName')
+  ])
+])
 export type AlterConfigsResponse = Message<typeof alterConfigsResponse>
 
 export const alterConfigsApi = api(33, alterConfigsRequest, alterConfigsResponse)
@@ -99,20 +89,15 @@ export const incrementalAlterConfigsRequest = message({
 export type IncrementalAlterConfigsRequest = Message<typeof incrementalAlterConfigsRequest>
 
 /** One result per resource. */
-export const incrementalAlterConfigsResponse = message({
-  name: 'IncrementalAlterConfigsResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('responses', [
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+' }),
-      int8('resourceType'),
-      string('resourceName')
-    ])
-  ]
-})
+export const incrementalAlterConfigsResponse = responseTo(incrementalAlterConfigsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('responses', [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    int8('resourceType'),
+    string('resourceName')
+  ])
+])
 export type IncrementalAlterConfigsResponse = Message<typeof incrementalAlterConfigsResponse>
 
 export const incrementalAlterConfigsApi = api(44, incrementalAlterConfigsRequest, incrementalAlterConfigsResponse)
@@ -127,19 +112,11 @@ export const listConfigResourcesRequest = message({
 export type ListConfigResourcesRequest = Message<typeof listConfigResourcesRequest>
 
 /** The type is left out in version 0, where it is always 16. */
-export const listConfigResourcesResponse = message({
-  name: 'ListConfigResourcesResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    array('configResources', [
-      string('resourceName'),
-      int8('resourceType', { since: 1, fallback: 16, ignorable: true })
-    ])
-  ]
-})
+export const listConfigResourcesResponse = responseTo(listConfigResourcesRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  array('configResources', [string('resourceName'), int8('resourceType', { since: 1, fallback: 16, ignorable: true })])
+])
 export type ListConfigResourcesResponse = Message<typeof listConfigResourcesResponse>
 
 export const listConfigResourcesApi = api(74, listConfigResourcesRequest, listConfigResourcesResponse)

@@ -1,5 +1,5 @@
 // Message tables of AlterReplicaLogDirs (34) and DescribeLogDirs (35).
-import { api, array, boolean, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 export const alterReplicaLogDirsRequest = message({
   name: 'AlterReplicaLogDirsRequest',
@@ -9,15 +9,10 @@ export const alterReplicaLogDirsRequest = message({
 })
 export type AlterReplicaLogDirsRequest = Message<typeof alterReplicaLogDirsRequest>
 
-export const alterReplicaLogDirsResponse = message({
-  name: 'AlterReplicaLogDirsResponse',
-  versions: '1-2',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('results', [string('topicName'), array('partitions', [int32('partitionIndex'), int16('errorCode')])])
-  ]
-})
+export const alterReplicaLogDirsResponse = responseTo(alterReplicaLogDirsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('results', [string('topicName'), array('partitions', [int32('partitionIndex'), int16('errorCode')])])
+])
 export type AlterReplicaLogDirsResponse = Message<typeof alterReplicaLogDirsResponse>
 
 export const alterReplicaLogDirsApi = api(34, alterReplicaLogDirsRequest, alterReplicaLogDirsResponse)
@@ -32,31 +27,21 @@ export const describeLogDirsRequest = message({
 export type DescribeLogDirsRequest = Message<typeof describeLogDirsRequest>
 
 /** −1 total or usable bytes mean: not known. */
-export const describeLogDirsResponse = message({
-  name: 'DescribeLogDirsResponse',
-  versions: '1-5',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode', { since: 3, ignorable: true }),
-    array('results', [
-      int16('errorCode'),
-      string('logDir'),
-      array('topics', [
-        string('name'),
-        array('partitions', [
-          int32('partitionIndex'),
-          int64('partitionSize'),
-          int64('offsetLag'),
-          boolean('isFutureKey')
-        ])
-      ]),
-      int64('totalBytes', { since: 4, fallback: -1, ignorable: true }),
-      int64('usableBytes', { since: 4, fallback: -1, ignorable: true }),
-      boolean('isCordoned', { since: 5, fallback: false, ignorable: true })
-    ])
-  ]
-})
+export const describeLogDirsResponse = responseTo(describeLogDirsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode', { since: 3, ignorable: true }),
+  array('results', [
+    int16('errorCode'),
+    string('logDir'),
+    array('topics', [
+      string('name'),
+      array('partitions', [int32('partitionIndex'), int64('partitionSize'), int64('offsetLag'), boolean('isFutureKey')])
+    ]),
+    int64('totalBytes', { since: 4, fallback: -1, ignorable: true }),
+    int64('usableBytes', { since: 4, fallback: -1, ignorable: true }),
+    boolean('isCordoned', { since: 5, fallback: false, ignorable: true })
+  ])
+])
 export type DescribeLogDirsResponse = Message<typeof describeLogDirsResponse>
 
 export const describeLogDirsApi = api(35, describeLogDirsRequest, describeLogDirsResponse)

@@ -8,6 +8,7 @@ import {
   int64,
   type Message,
   message,
+  responseTo,
   string,
   uint16,
   uuid
@@ -30,33 +31,28 @@ const REPLICA_STATE = [
 ] as const
 
 /** v1 adds the last fetch and caught-up times (KIP-836). v2 adds directory ids, messages and endpoints (KIP-853). */
-export const describeQuorumResponse = message({
-  name: 'DescribeQuorumResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: [
-    int16('errorCode'),
-    string('errorMessage', { since: 2, nullable: '2+', ignorable: true }),
-    array('topics', [
-      string('topicName'),
-      array('partitions', [
-        int32('partitionIndex'),
-        int16('errorCode'),
-        string('errorMessage', { since: 2, nullable: '2+', ignorable: true }),
-        int32('leaderId'),
-        int32('leaderEpoch'),
-        int64('highWatermark'),
-        array('currentVoters', [...REPLICA_STATE]),
-        array('observers', [...REPLICA_STATE])
-      ])
-    ]),
-    array(
-      'nodes',
-      [int32('nodeId'), array('listeners', [string('name'), string('host'), uint16('port')], { since: 2 })],
-      { since: 2 }
-    )
-  ]
-})
+export const describeQuorumResponse = responseTo(describeQuorumRequest, [
+  int16('errorCode'),
+  string('errorMessage', { since: 2, nullable: '2+', ignorable: true }),
+  array('topics', [
+    string('topicName'),
+    array('partitions', [
+      int32('partitionIndex'),
+      int16('errorCode'),
+      string('errorMessage', { since: 2, nullable: '2+', ignorable: true }),
+      int32('leaderId'),
+      int32('leaderEpoch'),
+      int64('highWatermark'),
+      array('currentVoters', [...REPLICA_STATE]),
+      array('observers', [...REPLICA_STATE])
+    ])
+  ]),
+  array(
+    'nodes',
+    [int32('nodeId'), array('listeners', [string('name'), string('host'), uint16('port')], { since: 2 })],
+    { since: 2 }
+  )
+])
 export type DescribeQuorumResponse = Message<typeof describeQuorumResponse>
 
 export const describeQuorumApi = api(55, describeQuorumRequest, describeQuorumResponse)
@@ -77,16 +73,11 @@ export const addRaftVoterRequest = message({
 })
 export type AddRaftVoterRequest = Message<typeof addRaftVoterRequest>
 
-export const addRaftVoterResponse = message({
-  name: 'AddRaftVoterResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+', ignorable: true })
-  ]
-})
+export const addRaftVoterResponse = responseTo(addRaftVoterRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+', ignorable: true })
+])
 export type AddRaftVoterResponse = Message<typeof addRaftVoterResponse>
 
 export const addRaftVoterApi = api(80, addRaftVoterRequest, addRaftVoterResponse)
@@ -99,16 +90,11 @@ export const removeRaftVoterRequest = message({
 })
 export type RemoveRaftVoterRequest = Message<typeof removeRaftVoterRequest>
 
-export const removeRaftVoterResponse = message({
-  name: 'RemoveRaftVoterResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+', ignorable: true })
-  ]
-})
+export const removeRaftVoterResponse = responseTo(removeRaftVoterRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+', ignorable: true })
+])
 export type RemoveRaftVoterResponse = Message<typeof removeRaftVoterResponse>
 
 export const removeRaftVoterApi = api(81, removeRaftVoterRequest, removeRaftVoterResponse)

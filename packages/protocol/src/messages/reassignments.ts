@@ -1,5 +1,5 @@
 // Message tables of AlterPartitionReassignments (45) and ListPartitionReassignments (46).
-import { api, array, boolean, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, boolean, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Null replicas cancel the partition's reassignment. */
 export const alterPartitionReassignmentsRequest = message({
@@ -17,21 +17,16 @@ export const alterPartitionReassignmentsRequest = message({
 })
 export type AlterPartitionReassignmentsRequest = Message<typeof alterPartitionReassignmentsRequest>
 
-export const alterPartitionReassignmentsResponse = message({
-  name: 'AlterPartitionReassignmentsResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    boolean('allowReplicationFactorChange', { since: 1, fallback: true, ignorable: true }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array('responses', [
-      string('name'),
-      array('partitions', [int32('partitionIndex'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
-    ])
-  ]
-})
+export const alterPartitionReassignmentsResponse = responseTo(alterPartitionReassignmentsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  boolean('allowReplicationFactorChange', { since: 1, fallback: true, ignorable: true }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('responses', [
+    string('name'),
+    array('partitions', [int32('partitionIndex'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+  ])
+])
 export type AlterPartitionReassignmentsResponse = Message<typeof alterPartitionReassignmentsResponse>
 
 export const alterPartitionReassignmentsApi = api(
@@ -52,25 +47,20 @@ export const listPartitionReassignmentsRequest = message({
 })
 export type ListPartitionReassignmentsRequest = Message<typeof listPartitionReassignmentsRequest>
 
-export const listPartitionReassignmentsResponse = message({
-  name: 'ListPartitionReassignmentsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    array('topics', [
-      string('name'),
-      array('partitions', [
-        int32('partitionIndex'),
-        array('replicas', 'int32'),
-        array('addingReplicas', 'int32'),
-        array('removingReplicas', 'int32')
-      ])
+export const listPartitionReassignmentsResponse = responseTo(listPartitionReassignmentsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('topics', [
+    string('name'),
+    array('partitions', [
+      int32('partitionIndex'),
+      array('replicas', 'int32'),
+      array('addingReplicas', 'int32'),
+      array('removingReplicas', 'int32')
     ])
-  ]
-})
+  ])
+])
 export type ListPartitionReassignmentsResponse = Message<typeof listPartitionReassignmentsResponse>
 
 export const listPartitionReassignmentsApi = api(

@@ -1,5 +1,5 @@
 // Message tables of SaslHandshake (17) and SaslAuthenticate (36).
-import { api, array, bytes, int16, int64, type Message, message, string } from '../schema/index.ts'
+import { api, array, bytes, int16, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** After version 0 the tokens follow without headers, after version 1 in SaslAuthenticate requests (KIP-152). */
 export const saslHandshakeRequest = message({
@@ -10,12 +10,10 @@ export const saslHandshakeRequest = message({
 })
 export type SaslHandshakeRequest = Message<typeof saslHandshakeRequest>
 
-export const saslHandshakeResponse = message({
-  name: 'SaslHandshakeResponse',
-  versions: '0-1',
-  flexible: 'never',
-  fields: [int16('errorCode'), array('mechanisms', 'string')]
-})
+export const saslHandshakeResponse = responseTo(saslHandshakeRequest, [
+  int16('errorCode'),
+  array('mechanisms', 'string')
+])
 export type SaslHandshakeResponse = Message<typeof saslHandshakeResponse>
 
 export const saslHandshakeApi = api(17, saslHandshakeRequest, saslHandshakeResponse)
@@ -29,17 +27,12 @@ export const saslAuthenticateRequest = message({
 export type SaslAuthenticateRequest = Message<typeof saslAuthenticateRequest>
 
 /** Version 1 says after how many ms the client has to authenticate again (KIP-368). */
-export const saslAuthenticateResponse = message({
-  name: 'SaslAuthenticateResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: [
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+' }),
-    bytes('authBytes'),
-    int64('sessionLifetimeMs', { since: 1, fallback: 0, ignorable: true })
-  ]
-})
+export const saslAuthenticateResponse = responseTo(saslAuthenticateRequest, [
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  bytes('authBytes'),
+  int64('sessionLifetimeMs', { since: 1, fallback: 0, ignorable: true })
+])
 export type SaslAuthenticateResponse = Message<typeof saslAuthenticateResponse>
 
 export const saslAuthenticateApi = api(36, saslAuthenticateRequest, saslAuthenticateResponse)

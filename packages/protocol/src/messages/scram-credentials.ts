@@ -1,5 +1,5 @@
 // Message tables of DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
-import { api, array, bytes, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
+import { api, array, bytes, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
 export const describeUserScramCredentialsRequest = message({
   name: 'DescribeUserScramCredentialsRequest',
@@ -9,22 +9,17 @@ export const describeUserScramCredentialsRequest = message({
 })
 export type DescribeUserScramCredentialsRequest = Message<typeof describeUserScramCredentialsRequest>
 
-export const describeUserScramCredentialsResponse = message({
-  name: 'DescribeUserScramCredentialsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
+export const describeUserScramCredentialsResponse = responseTo(describeUserScramCredentialsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  array('results', [
+    string('user'),
     int16('errorCode'),
     string('errorMessage', { nullable: '0+' }),
-    array('results', [
-      string('user'),
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+' }),
-      array('credentialInfos', [int8('mechanism'), int32('iterations')])
-    ])
-  ]
-})
+    array('credentialInfos', [int8('mechanism'), int32('iterations')])
+  ])
+])
 export type DescribeUserScramCredentialsResponse = Message<typeof describeUserScramCredentialsResponse>
 
 export const describeUserScramCredentialsApi = api(
@@ -51,15 +46,10 @@ export const alterUserScramCredentialsRequest = message({
 })
 export type AlterUserScramCredentialsRequest = Message<typeof alterUserScramCredentialsRequest>
 
-export const alterUserScramCredentialsResponse = message({
-  name: 'AlterUserScramCredentialsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('results', [string('user'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
-  ]
-})
+export const alterUserScramCredentialsResponse = responseTo(alterUserScramCredentialsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('results', [string('user'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+])
 export type AlterUserScramCredentialsResponse = Message<typeof alterUserScramCredentialsResponse>
 
 export const alterUserScramCredentialsApi = api(51, alterUserScramCredentialsRequest, alterUserScramCredentialsResponse)

@@ -1,5 +1,5 @@
 // Message tables of DescribeShareGroupOffsets (90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
-import { api, array, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
 
 /** Null `topics` selects every partition for which the group has state. */
 const describeShareGroupOffsetsRequest = message({
@@ -16,31 +16,26 @@ const describeShareGroupOffsetsRequest = message({
 export type DescribeShareGroupOffsetsRequest = Message<typeof describeShareGroupOffsetsRequest>
 
 /** The start offset and the lag are −1 when they are unknown. */
-const describeShareGroupOffsetsResponse = message({
-  name: 'DescribeShareGroupOffsetsResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('groups', [
-      string('groupId'),
-      array('topics', [
-        string('topicName'),
-        uuid('topicId'),
-        array('partitions', [
-          int32('partitionIndex'),
-          int64('startOffset'),
-          int32('leaderEpoch'),
-          int64('lag', { since: 1, fallback: -1, ignorable: true }),
-          int16('errorCode'),
-          string('errorMessage', { nullable: '0+', fallback: null })
-        ])
-      ]),
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+', fallback: null })
-    ])
-  ]
-})
+const describeShareGroupOffsetsResponse = responseTo(describeShareGroupOffsetsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('groups', [
+    string('groupId'),
+    array('topics', [
+      string('topicName'),
+      uuid('topicId'),
+      array('partitions', [
+        int32('partitionIndex'),
+        int64('startOffset'),
+        int32('leaderEpoch'),
+        int64('lag', { since: 1, fallback: -1, ignorable: true }),
+        int16('errorCode'),
+        string('errorMessage', { nullable: '0+', fallback: null })
+      ])
+    ]),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+', fallback: null })
+  ])
+])
 export type DescribeShareGroupOffsetsResponse = Message<typeof describeShareGroupOffsetsResponse>
 
 export const describeShareGroupOffsetsApi = api(90, describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse)
@@ -61,25 +56,20 @@ const alterShareGroupOffsetsRequest = message({
 export type AlterShareGroupOffsetsRequest = Message<typeof alterShareGroupOffsetsRequest>
 
 /** An error for the group, or one result per partition. */
-const alterShareGroupOffsetsResponse = message({
-  name: 'AlterShareGroupOffsetsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    int16('errorCode'),
-    string('errorMessage', { nullable: '0+', fallback: null }),
-    array('responses', [
-      string('topicName'),
-      uuid('topicId'),
-      array('partitions', [
-        int32('partitionIndex'),
-        int16('errorCode'),
-        string('errorMessage', { nullable: '0+', fallback: null })
-      ])
+const alterShareGroupOffsetsResponse = responseTo(alterShareGroupOffsetsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+', fallback: null }),
+  array('responses', [
+    string('topicName'),
+    uuid('topicId'),
+    array('partitions', [
+      int32('partitionIndex'),
+      int16('errorCode'),
+      string('errorMessage', { nullable: '0+', fallback: null })
     ])
-  ]
-})
+  ])
+])
 export type AlterShareGroupOffsetsResponse = Message<typeof alterShareGroupOffsetsResponse>
 
 export const alterShareGroupOffsetsApi = api(91, alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse)
@@ -94,22 +84,17 @@ const deleteShareGroupOffsetsRequest = message({
 export type DeleteShareGroupOffsetsRequest = Message<typeof deleteShareGroupOffsetsRequest>
 
 /** An error for the group, or one result per topic. */
-const deleteShareGroupOffsetsResponse = message({
-  name: 'DeleteShareGroupOffsetsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
+const deleteShareGroupOffsetsResponse = responseTo(deleteShareGroupOffsetsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+', fallback: null }),
+  array('responses', [
+    string('topicName'),
+    uuid('topicId'),
     int16('errorCode'),
-    string('errorMessage', { nullable: '0+', fallback: null }),
-    array('responses', [
-      string('topicName'),
-      uuid('topicId'),
-      int16('errorCode'),
-      string('errorMessage', { nullable: '0+', fallback: null })
-    ])
-  ]
-})
+    string('errorMessage', { nullable: '0+', fallback: null })
+  ])
+])
 export type DeleteShareGroupOffsetsResponse = Message<typeof deleteShareGroupOffsetsResponse>
 
 export const deleteShareGroupOffsetsApi = api(92, deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse)

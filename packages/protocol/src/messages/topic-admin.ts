@@ -1,5 +1,18 @@
 // Message tables of CreateTopics (19), DeleteTopics (20), DeleteRecords (21) and CreatePartitions (37).
-import { api, array, boolean, int8, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int8,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  uuid
+} from '../schema/index.ts'
 
 /** −1 partitions or replicas mean the broker's default, from version 4 on. Versions 0 and 1 serve old kafka-go. */
 export const createTopicsRequest = message({
@@ -21,34 +34,29 @@ export const createTopicsRequest = message({
 export type CreateTopicsRequest = Message<typeof createTopicsRequest>
 
 /** From version 5 it shows the configuration that the topic got, from 7 its id. */
-export const createTopicsResponse = message({
-  name: 'CreateTopicsResponse',
-  versions: '0-7',
-  flexible: '5+',
-  fields: [
-    int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
-    array('topics', [
-      string('name'),
-      uuid('topicId', { since: 7, ignorable: true }),
-      int16('errorCode'),
-      string('errorMessage', { since: 1, nullable: '0+', ignorable: true }),
-      int16('topicConfigErrorCode', { since: 5, tag: 0, ignorable: true }),
-      int32('numPartitions', { since: 5, fallback: -1, ignorable: true }),
-      int16('replicationFactor', { since: 5, fallback: -1, ignorable: true }),
-      array(
-        'configs',
-        [
-          string('name'),
-          string('value', { nullable: '0+' }),
-          boolean('readOnly'),
-          int8('configSource', { fallback: -1, ignorable: true }),
-          boolean('isSensitive')
-        ],
-        { since: 5, nullable: '0+', ignorable: true }
-      )
-    ])
-  ]
-})
+export const createTopicsResponse = responseTo(createTopicsRequest, [
+  int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
+  array('topics', [
+    string('name'),
+    uuid('topicId', { since: 7, ignorable: true }),
+    int16('errorCode'),
+    string('errorMessage', { since: 1, nullable: '0+', ignorable: true }),
+    int16('topicConfigErrorCode', { since: 5, tag: 0, ignorable: true }),
+    int32('numPartitions', { since: 5, fallback: -1, ignorable: true }),
+    int16('replicationFactor', { since: 5, fallback: -1, ignorable: true }),
+    array(
+      'configs',
+      [
+        string('name'),
+        string('value', { nullable: '0+' }),
+        boolean('readOnly'),
+        int8('configSource', { fallback: -1, ignorable: true }),
+        boolean('isSensitive')
+      ],
+      { since: 5, nullable: '0+', ignorable: true }
+    )
+  ])
+])
 export type CreateTopicsResponse = Message<typeof createTopicsResponse>
 
 export const createTopicsApi = api(19, createTopicsRequest, createTopicsResponse)
@@ -67,20 +75,15 @@ export const deleteTopicsRequest = message({
 export type DeleteTopicsRequest = Message<typeof deleteTopicsRequest>
 
 /** A topic deleted by an unknown id has a null name. */
-export const deleteTopicsResponse = message({
-  name: 'DeleteTopicsResponse',
-  versions: '0-6',
-  flexible: '4+',
-  fields: [
-    int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
-    array('responses', [
-      string('name', { nullable: '6+' }),
-      uuid('topicId', { since: 6, ignorable: true }),
-      int16('errorCode'),
-      string('errorMessage', { since: 5, nullable: '0+', fallback: null, ignorable: true })
-    ])
-  ]
-})
+export const deleteTopicsResponse = responseTo(deleteTopicsRequest, [
+  int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
+  array('responses', [
+    string('name', { nullable: '6+' }),
+    uuid('topicId', { since: 6, ignorable: true }),
+    int16('errorCode'),
+    string('errorMessage', { since: 5, nullable: '0+', fallback: null, ignorable: true })
+  ])
+])
 export type DeleteTopicsResponse = Message<typeof deleteTopicsResponse>
 
 export const deleteTopicsApi = api(20, deleteTopicsRequest, deleteTopicsResponse)
@@ -101,18 +104,13 @@ export const deleteRecordsRequest = message({
 export type DeleteRecordsRequest = Message<typeof deleteRecordsRequest>
 
 /** Returns the new log start offsets. */
-export const deleteRecordsResponse = message({
-  name: 'DeleteRecordsResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('topics', [
-      string('name'),
-      array('partitions', [int32('partitionIndex'), int64('lowWatermark'), int16('errorCode')])
-    ])
-  ]
-})
+export const deleteRecordsResponse = responseTo(deleteRecordsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('topics', [
+    string('name'),
+    array('partitions', [int32('partitionIndex'), int64('lowWatermark'), int16('errorCode')])
+  ])
+])
 export type DeleteRecordsResponse = Message<typeof deleteRecordsResponse>
 
 export const deleteRecordsApi = api(21, deleteRecordsRequest, deleteRecordsResponse)
@@ -135,15 +133,10 @@ export const createPartitionsRequest = message({
 export type CreatePartitionsRequest = Message<typeof createPartitionsRequest>
 
 /** One result per topic. */
-export const createPartitionsResponse = message({
-  name: 'CreatePartitionsResponse',
-  versions: '0-3',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0 }),
-    array('results', [string('name'), int16('errorCode'), string('errorMessage', { nullable: '0+', fallback: null })])
-  ]
-})
+export const createPartitionsResponse = responseTo(createPartitionsRequest, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  array('results', [string('name'), int16('errorCode'), string('errorMessage', { nullable: '0+', fallback: null })])
+])
 export type CreatePartitionsResponse = Message<typeof createPartitionsResponse>
 
 export const createPartitionsApi = api(37, createPartitionsRequest, createPartitionsResponse)

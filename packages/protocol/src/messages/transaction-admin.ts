@@ -1,5 +1,5 @@
 // Message tables of DescribeProducers (61), DescribeTransactions (65) and ListTransactions (66).
-import { api, array, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
+import { api, array, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
 /** Requests the active producers of partitions from their leader. */
 export const describeProducersRequest = message({
@@ -11,30 +11,25 @@ export const describeProducersRequest = message({
 export type DescribeProducersRequest = Message<typeof describeProducersRequest>
 
 /** Offset −1: the producer has no transaction open in this partition. */
-export const describeProducersResponse = message({
-  name: 'DescribeProducersResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs'),
-    array('topics', [
-      string('name'),
-      array('partitions', [
-        int32('partitionIndex'),
-        int16('errorCode'),
-        string('errorMessage', { nullable: '0+', fallback: null }),
-        array('activeProducers', [
-          int64('producerId'),
-          int32('producerEpoch'),
-          int32('lastSequence', { fallback: -1 }),
-          int64('lastTimestamp', { fallback: -1 }),
-          int32('coordinatorEpoch'),
-          int64('currentTxnStartOffset', { fallback: -1 })
-        ])
+export const describeProducersResponse = responseTo(describeProducersRequest, [
+  int32('throttleTimeMs'),
+  array('topics', [
+    string('name'),
+    array('partitions', [
+      int32('partitionIndex'),
+      int16('errorCode'),
+      string('errorMessage', { nullable: '0+', fallback: null }),
+      array('activeProducers', [
+        int64('producerId'),
+        int32('producerEpoch'),
+        int32('lastSequence', { fallback: -1 }),
+        int64('lastTimestamp', { fallback: -1 }),
+        int32('coordinatorEpoch'),
+        int64('currentTxnStartOffset', { fallback: -1 })
       ])
     ])
-  ]
-})
+  ])
+])
 export type DescribeProducersResponse = Message<typeof describeProducersResponse>
 
 export const describeProducersApi = api(61, describeProducersRequest, describeProducersResponse)
@@ -49,24 +44,19 @@ export const describeTransactionsRequest = message({
 export type DescribeTransactionsRequest = Message<typeof describeTransactionsRequest>
 
 /** The start time is −1 if no transaction is open. */
-export const describeTransactionsResponse = message({
-  name: 'DescribeTransactionsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs'),
-    array('transactionStates', [
-      int16('errorCode'),
-      string('transactionalId'),
-      string('transactionState'),
-      int32('transactionTimeoutMs'),
-      int64('transactionStartTimeMs'),
-      int64('producerId'),
-      int16('producerEpoch'),
-      array('topics', [string('topic'), array('partitions', 'int32')])
-    ])
-  ]
-})
+export const describeTransactionsResponse = responseTo(describeTransactionsRequest, [
+  int32('throttleTimeMs'),
+  array('transactionStates', [
+    int16('errorCode'),
+    string('transactionalId'),
+    string('transactionState'),
+    int32('transactionTimeoutMs'),
+    int64('transactionStartTimeMs'),
+    int64('producerId'),
+    int16('producerEpoch'),
+    array('topics', [string('topic'), array('partitions', 'int32')])
+  ])
+])
 export type DescribeTransactionsResponse = Message<typeof describeTransactionsResponse>
 
 export const describeTransactionsApi = api(65, describeTransactionsRequest, describeTransactionsResponse)
@@ -86,17 +76,12 @@ export const listTransactionsRequest = message({
 export type ListTransactionsRequest = Message<typeof listTransactionsRequest>
 
 /** Also lists the state filters that the coordinator does not recognize. */
-export const listTransactionsResponse = message({
-  name: 'ListTransactionsResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: [
-    int32('throttleTimeMs'),
-    int16('errorCode'),
-    array('unknownStateFilters', 'string'),
-    array('transactionStates', [string('transactionalId'), int64('producerId'), string('transactionState')])
-  ]
-})
+export const listTransactionsResponse = responseTo(listTransactionsRequest, [
+  int32('throttleTimeMs'),
+  int16('errorCode'),
+  array('unknownStateFilters', 'string'),
+  array('transactionStates', [string('transactionalId'), int64('producerId'), string('transactionState')])
+])
 export type ListTransactionsResponse = Message<typeof listTransactionsResponse>
 
 export const listTransactionsApi = api(66, listTransactionsRequest, listTransactionsResponse)

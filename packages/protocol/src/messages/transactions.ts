@@ -1,6 +1,19 @@
 // Message tables of InitProducerId (22), AddPartitionsToTxn (24), AddOffsetsToTxn (25), EndTxn (26), WriteTxnMarkers
 // (27) and TxnOffsetCommit (28).
-import { api, array, boolean, int8, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int8,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  uuid
+} from '../schema/index.ts'
 
 /**
  * A producer id; with a transactional id also fences older producers. Version 3 resumes with a known id and epoch
@@ -20,17 +33,12 @@ export const initProducerIdRequest = message({
 export type InitProducerIdRequest = Message<typeof initProducerIdRequest>
 
 /** The producer id and epoch are −1 on error. */
-export const initProducerIdResponse = message({
-  name: 'InitProducerIdResponse',
-  versions: '0-5',
-  flexible: '2+',
-  fields: [
-    int32('throttleTimeMs', { fallback: 0, ignorable: true }),
-    int16('errorCode'),
-    int64('producerId', { fallback: -1 }),
-    int16('producerEpoch')
-  ]
-})
+export const initProducerIdResponse = responseTo(initProducerIdRequest, [
+  int32('throttleTimeMs', { fallback: 0, ignorable: true }),
+  int16('errorCode'),
+  int64('producerId', { fallback: -1 }),
+  int16('producerEpoch')
+])
 export type InitProducerIdResponse = Message<typeof initProducerIdResponse>
 
 export const initProducerIdApi = api(22, initProducerIdRequest, initProducerIdResponse)
@@ -50,18 +58,13 @@ export const addPartitionsToTxnRequest = message({
 export type AddPartitionsToTxnRequest = Message<typeof addPartitionsToTxnRequest>
 
 /** An error for each partition: all are added or none. */
-export const addPartitionsToTxnResponse = message({
-  name: 'AddPartitionsToTxnResponse',
-  versions: '0-3',
-  flexible: '3+',
-  fields: [
-    int32('throttleTimeMs'),
-    array('resultsByTopicV3AndBelow', [
-      string('name'),
-      array('resultsByPartition', [int32('partitionIndex'), int16('partitionErrorCode')])
-    ])
-  ]
-})
+export const addPartitionsToTxnResponse = responseTo(addPartitionsToTxnRequest, [
+  int32('throttleTimeMs'),
+  array('resultsByTopicV3AndBelow', [
+    string('name'),
+    array('resultsByPartition', [int32('partitionIndex'), int16('partitionErrorCode')])
+  ])
+])
 export type AddPartitionsToTxnResponse = Message<typeof addPartitionsToTxnResponse>
 
 export const addPartitionsToTxnApi = api(24, addPartitionsToTxnRequest, addPartitionsToTxnResponse)
@@ -75,12 +78,7 @@ export const addOffsetsToTxnRequest = message({
 })
 export type AddOffsetsToTxnRequest = Message<typeof addOffsetsToTxnRequest>
 
-export const addOffsetsToTxnResponse = message({
-  name: 'AddOffsetsToTxnResponse',
-  versions: '0-4',
-  flexible: '3+',
-  fields: [int32('throttleTimeMs'), int16('errorCode')]
-})
+export const addOffsetsToTxnResponse = responseTo(addOffsetsToTxnRequest, [int32('throttleTimeMs'), int16('errorCode')])
 export type AddOffsetsToTxnResponse = Message<typeof addOffsetsToTxnResponse>
 
 export const addOffsetsToTxnApi = api(25, addOffsetsToTxnRequest, addOffsetsToTxnResponse)
@@ -100,17 +98,12 @@ export const endTxnRequest = message({
 export type EndTxnRequest = Message<typeof endTxnRequest>
 
 /** Success means that the outcome is final; markers may be pending. The id and epoch are for the next transaction. */
-export const endTxnResponse = message({
-  name: 'EndTxnResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: [
-    int32('throttleTimeMs'),
-    int16('errorCode'),
-    int64('producerId', { since: 5, fallback: -1, ignorable: true }),
-    int16('producerEpoch', { since: 5, fallback: -1, ignorable: true })
-  ]
-})
+export const endTxnResponse = responseTo(endTxnRequest, [
+  int32('throttleTimeMs'),
+  int16('errorCode'),
+  int64('producerId', { since: 5, fallback: -1, ignorable: true }),
+  int16('producerEpoch', { since: 5, fallback: -1, ignorable: true })
+])
 export type EndTxnResponse = Message<typeof endTxnResponse>
 
 export const endTxnApi = api(26, endTxnRequest, endTxnResponse)
@@ -134,17 +127,12 @@ export const writeTxnMarkersRequest = message({
 export type WriteTxnMarkersRequest = Message<typeof writeTxnMarkersRequest>
 
 /** An error for each marker and partition. */
-export const writeTxnMarkersResponse = message({
-  name: 'WriteTxnMarkersResponse',
-  versions: '1-2',
-  flexible: '1+',
-  fields: [
-    array('markers', [
-      int64('producerId'),
-      array('topics', [string('name'), array('partitions', [int32('partitionIndex'), int16('errorCode')])])
-    ])
-  ]
-})
+export const writeTxnMarkersResponse = responseTo(writeTxnMarkersRequest, [
+  array('markers', [
+    int64('producerId'),
+    array('topics', [string('name'), array('partitions', [int32('partitionIndex'), int16('errorCode')])])
+  ])
+])
 export type WriteTxnMarkersResponse = Message<typeof writeTxnMarkersResponse>
 
 export const writeTxnMarkersApi = api(27, writeTxnMarkersRequest, writeTxnMarkersResponse)
@@ -180,19 +168,14 @@ export const txnOffsetCommitRequest = message({
 export type TxnOffsetCommitRequest = Message<typeof txnOffsetCommitRequest>
 
 /** An error for each partition. */
-export const txnOffsetCommitResponse = message({
-  name: 'TxnOffsetCommitResponse',
-  versions: '0-6',
-  flexible: '3+',
-  fields: [
-    int32('throttleTimeMs'),
-    array('topics', [
-      string('name', { until: 5, ignorable: true }),
-      uuid('topicId', { since: 6, ignorable: true }),
-      array('partitions', [int32('partitionIndex'), int16('errorCode')])
-    ])
-  ]
-})
+export const txnOffsetCommitResponse = responseTo(txnOffsetCommitRequest, [
+  int32('throttleTimeMs'),
+  array('topics', [
+    string('name', { until: 5, ignorable: true }),
+    uuid('topicId', { since: 6, ignorable: true }),
+    array('partitions', [int32('partitionIndex'), int16('errorCode')])
+  ])
+])
 export type TxnOffsetCommitResponse = Message<typeof txnOffsetCommitResponse>
 
 export const txnOffsetCommitApi = api(28, txnOffsetCommitRequest, txnOffsetCommitResponse, { namesUntil: 5 })

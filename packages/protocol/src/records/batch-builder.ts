@@ -141,7 +141,7 @@ export function buildEndMarker({ isCommit, coordinatorEpoch, timestamp, ...produ
 /**
  * The same batch with its records compressed by `codec`, for topics whose `compression.type` is not the producer's.
  * `batch` is one whole, validated batch and is not changed. Offsets, timestamps, producer and type stay; validate the
- * result again, because its size is another. Throws `InvalidRecordError` when the records do not decompress or exceed
+ * result again, because its size differs. Throws `InvalidRecordError` when the records do not decompress or exceed
  * `decompressedBytesMax`.
  */
 export function recompressBatch(batch: Buffer, codec: CodecName, decompressedBytesMax: number): Buffer {

@@ -5,7 +5,7 @@ import { type CodecName, codecName } from '../compression/codec.ts'
 /**
  * Kafka's record batch, format 2 (magic 2): where its fields are and how to read and stamp them in place. Accessors
  * take the buffer and the position `at` where the batch begins, need HEADER_BYTES bytes there, and never throw or
- * allocate, whatever the bytes say. 64-bit fields come back exact within ±(2^53 − 1); outside of it (hostile or corrupt
+ * allocate, even for invalid bytes. 64-bit fields come back exact within ±(2^53 − 1); outside of it (hostile or corrupt
  * bytes only) they are rounded to the nearest double, still on the right side of every limit, and `validateBatch`
  * rejects them by name.
  */

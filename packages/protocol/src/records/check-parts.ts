@@ -8,12 +8,12 @@ export type Pause = () => Promise<void> | null
 
 /** Validates records that arrive in chunks of any size. Throws the errors of `parts` and `RecordCheck`. */
 export async function checkParts(check: RecordCheck, parts: AsyncIterable<Buffer>, pause: Pause): Promise<void> {
-  const walk = new StreamingRecordParser(check)
+  const parser = new StreamingRecordParser(check)
   for await (const part of parts) {
-    walk.push(part)
+    parser.push(part)
     await pause()
   }
-  walk.end()
+  parser.end()
 }
 
 /** The steps of parsing a record. Each reads some varints, then skips a payload. */
@@ -41,7 +41,7 @@ class StreamingRecordParser {
 
   push(part: Buffer): void {
     const bytes = this.#rest.length === 0 ? part : Buffer.concat([this.#rest, part])
-    this.#walk(bytes, bytes.length - STEP_BYTES_MAX)
+    this.#parse(bytes, bytes.length - STEP_BYTES_MAX)
     const used = Math.min(this.#at, bytes.length)
     this.#rest = Buffer.from(bytes.subarray(used))
     this.#at -= used
@@ -50,25 +50,25 @@ class StreamingRecordParser {
 
   end(): void {
     const bytes = this.#rest
-    const cursor = this.#walk(bytes, Number.POSITIVE_INFINITY)
+    const cursor = this.#parse(bytes, Number.POSITIVE_INFINITY)
     if (this.#at > bytes.length) cursor.fail('the record is truncated')
     cursor.index = -1
     if (this.#at < bytes.length) cursor.fail(`bytes follow the last of ${this.#index} records`)
   }
 
   /** Runs the steps that start at or before `lastAt`. */
-  #walk(bytes: Buffer, lastAt: number): RecordCursor {
+  #parse(bytes: Buffer, lastAt: number): RecordCursor {
     const { recordCount } = this.#check
     const cursor = new RecordCursor(bytes, this.#at, bytes.length)
     while (cursor.at <= lastAt && this.#index < recordCount) {
       cursor.index = this.#index
-      this.#take(cursor)
+      this.#runStep(cursor)
     }
     this.#at = cursor.at
     return cursor
   }
 
-  #take(cursor: RecordCursor): void {
+  #runStep(cursor: RecordCursor): void {
     switch (this.#step) {
       case Step.KEY:
         this.#recordEnd = this.#check.begin(cursor, this.#index)

@@ -17,7 +17,7 @@ const RECORD_ERRORS_MAX = 100
 /** The zigzag encoding of −1. */
 const NULL_LENGTH = 1
 /**
- * Maximum bytes before the key in a record that `#runPlain` checks: one is for the attributes, three for the offset.
+ * Maximum bytes before the key in a record that `#runFastPath` checks: one is for the attributes, three for the offset.
  */
 const LENGTHS_BYTES_MAX = 10
 const KEY_MISSING = 'a compacted topic needs a key'

@@ -16,5 +16,13 @@ export {
   uint32,
   uuid
 } from './fields.ts'
-export { type ApiSchema, api, type Message, type MessageCodec, type MessageTable, message } from './message.ts'
+export {
+  type ApiSchema,
+  api,
+  type Message,
+  type MessageCodec,
+  type MessageTable,
+  message,
+  responseTo
+} from './message.ts'
 export { includesVersion, parseVersions, type VersionRange } from './versions.ts'

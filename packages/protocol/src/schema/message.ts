@@ -38,6 +38,7 @@ export interface MessageDefinition<F extends readonly AnyField[]> {
 
 /** A message's codec together with the table it comes from. */
 export interface MessageTable<F extends readonly AnyField[]> extends MessageCodec<OutputOf<F>> {
+  readonly definition: MessageDefinition<F>
   readonly fields: F
 }
 
@@ -62,6 +63,7 @@ export function message<const F extends readonly AnyField[]>(definition: Message
   }
 
   return {
+    definition,
     name,
     fields,
     versions,
@@ -91,6 +93,14 @@ export function message<const F extends readonly AnyField[]>(definition: Message
       }
     }
   }
+}
+
+/** Makes the codec of a response, which has the same versions as its request and is named after it. */
+export function responseTo<const F extends readonly AnyField[]>(
+  { definition }: { readonly definition: MessageDefinition<readonly AnyField[]> },
+  fields: F
+): MessageTable<F> {
+  return message({ ...definition, name: definition.name.replace(/Request$/, 'Response'), fields })
 }
 
 /** One API: its number, its name and the two messages. */
