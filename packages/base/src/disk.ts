@@ -95,16 +95,23 @@ export function mayBeInUse(error: unknown): boolean {
   return error instanceof DiskError && error.mayBeInUse
 }
 
-/** Reads a whole small file. */
-export function readWhole(disk: Disk, path: string): Buffer {
-  const file = disk.open(path, { readOnly: true })
+/** Opens a file, passes it to the synchronous function `use`, and closes it even if `use` throws. */
+export function withFile<T>(disk: Disk, path: string, options: OpenOptions, use: (file: DiskFile) => T): T {
+  const file = disk.open(path, options)
   try {
-    const bytes = Buffer.alloc(file.sizeBytes())
-    const count = file.read(bytes, 0)
-    return bytes.subarray(0, count)
+    return use(file)
   } finally {
     file.close()
   }
+}
+
+/** Reads a whole small file. */
+export function readWhole(disk: Disk, path: string): Buffer {
+  return withFile(disk, path, { readOnly: true }, file => {
+    const bytes = Buffer.alloc(file.sizeBytes())
+    const count = file.read(bytes, 0)
+    return bytes.subarray(0, count)
+  })
 }
 
 /**
@@ -114,13 +121,10 @@ export function readWhole(disk: Disk, path: string): Buffer {
 export function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): void {
   const temporary = `${path}.tmp`
   if (disk.exists(temporary)) disk.unlink(temporary)
-  const file = disk.open(temporary, { create: true })
-  try {
+  withFile(disk, temporary, { create: true }, file => {
     file.write([bytes], 0)
     file.syncNow()
-  } finally {
-    file.close()
-  }
+  })
   disk.rename(temporary, path)
   disk.syncDirectory(parentOf(path))
 }

@@ -18,7 +18,8 @@ export {
   replaceWhole,
   synced,
   syncedDirectory,
-  syncedFile
+  syncedFile,
+  withFile
 } from './disk.ts'
 export type { Prng } from './prng.ts'
 export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'

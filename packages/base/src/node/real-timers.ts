@@ -11,8 +11,8 @@ const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = gl
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
 /** Sinon's fakes, which Vitest and Jest use, refer to their clock. Those of node:test are bound methods. */
-function isOriginal(given: object & { readonly name: string }, name: string): boolean {
-  return given.name === name && !('clock' in given)
+function isOriginal(candidate: object & { readonly name: string }, name: string): boolean {
+  return candidate.name === name && !('clock' in candidate)
 }
 
 function afterByTimeout(delayMs: number, run: () => void): Timer {

@@ -80,10 +80,10 @@ interface Waiting {
 /** `runSliced` for work with a result. Never throws synchronously. */
 export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): Promise<T> {
   const results: T[] = []
-  function* kept(): Generator<void, void> {
+  function* captureResult(): Generator<void, void> {
     results.push(yield* work)
   }
-  await runSliced(clock, kept(), budgetMs)
+  await runSliced(clock, captureResult(), budgetMs)
   return results[0] as T
 }
 
