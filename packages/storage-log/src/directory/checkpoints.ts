@@ -1,5 +1,8 @@
 // Reads and writes checkpoint files in Kafka's format, with a checksum added.
+
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { partitionDirectoryName } from '../file-names.ts'
+import type { Ballast } from './ballast.ts'
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint'
 export const LOG_START_CHECKPOINT = 'log-start-offset-checkpoint'
@@ -83,6 +86,53 @@ export function readOffsetCheckpoint(
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly OffsetEntry[]): void {
   const rows = entries.map(entry => `${entry.topic} ${entry.partition} ${entry.offset}`)
   writeCheckpoint(disk, path, rows)
+}
+
+/** An offset checkpoint file and its entries in memory. Changes are durable when they return, and throw DiskError. */
+export class OffsetCheckpoint {
+  /** Why the file was ignored at open; null if it was intact or missing. */
+  readonly problem: string | null
+  readonly #write: (entries: readonly OffsetEntry[]) => void
+  #entries: ReadonlyMap<string, OffsetEntry>
+
+  constructor(disk: Disk, path: string, ballast: Ballast) {
+    const { entries, problem } = readOffsetCheckpoint(disk, path)
+    this.problem = problem
+    this.#entries = byPartition(entries)
+    this.#write = changed => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, changed))
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  get(topic: string, partition: number): number | undefined {
+    return this.#entries.get(partitionDirectoryName(topic, partition))?.offset
+  }
+
+  set(topic: string, partition: number, offset: number): void {
+    this.#save(new Map(this.#entries).set(partitionDirectoryName(topic, partition), { topic, partition, offset }))
+  }
+
+  /** Removes the matching entries, if there are any. `name` is the name of the partition's directory. */
+  remove(matches: (entry: OffsetEntry, name: string) => boolean): void {
+    const remaining = [...this.#entries].filter(([name, entry]) => !matches(entry, name))
+    if (remaining.length < this.size) this.#save(new Map(remaining))
+  }
+
+  replace(entries: readonly OffsetEntry[]): void {
+    this.#save(byPartition(entries))
+  }
+
+  /** Memory changes only after the write, which must be retried if the disk was full. */
+  #save(entries: ReadonlyMap<string, OffsetEntry>): void {
+    this.#write([...entries.values()])
+    this.#entries = entries
+  }
+}
+
+function byPartition(entries: readonly OffsetEntry[]): Map<string, OffsetEntry> {
+  return new Map(entries.map(entry => [partitionDirectoryName(entry.topic, entry.partition), entry]))
 }
 
 const PREFIX = '# crc32c '

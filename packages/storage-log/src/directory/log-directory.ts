@@ -10,10 +10,9 @@ import {
   CLEANER_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_CHECKPOINT,
+  OffsetCheckpoint,
   type OffsetEntry,
-  RECOVERY_POINT_CHECKPOINT,
-  readOffsetCheckpoint,
-  writeOffsetCheckpoint
+  RECOVERY_POINT_CHECKPOINT
 } from './checkpoints.ts'
 import { CleanShutdownMarker } from './clean-shutdown.ts'
 import { SoleReplicas } from './sole-replicas.ts'
@@ -60,11 +59,10 @@ export class LogDirectory {
   readonly ignored: readonly IgnoredFile[]
   readonly #disk: Disk
   readonly #lock: { release(): void }
-  /** These four maps mirror the checkpoint files, by partition directory name. */
-  #recoveryPoints: Map<string, OffsetEntry>
-  #firstDirty: Map<string, OffsetEntry>
-  #logStarts: Map<string, OffsetEntry>
-  #highWatermarks: Map<string, OffsetEntry>
+  readonly #recoveryPoints: OffsetCheckpoint
+  readonly #firstDirty: OffsetCheckpoint
+  readonly #logStarts: OffsetCheckpoint
+  readonly #highWatermarks: OffsetCheckpoint
   readonly #alsoCheckpointed: (() => CheckpointedLog)[] = []
   #onJournal: (exists: boolean) => void = () => {}
 
@@ -107,11 +105,12 @@ export class LogDirectory {
     const found = ballast.withReserve(() => (this.cleanStart ? removeJournal(disk, path) : replayJournal(disk, path)))
     for (const { file, isCorrupt } of found) if (isCorrupt) ignored.push(corruptJournal(`${path}/${file}`))
     this.journal = new Journal(disk, path, found, () => ballast.withReserve(() => this.#onJournal(true)))
-    const load = (name: keyof typeof CONSEQUENCE_IF_IGNORED): Map<string, OffsetEntry> => {
-      const { entries, problem } = readOffsetCheckpoint(disk, `${path}/${name}`)
+    const load = (name: keyof typeof CONSEQUENCE_IF_IGNORED): OffsetCheckpoint => {
+      const checkpoint = new OffsetCheckpoint(disk, `${path}/${name}`, ballast)
+      const { problem } = checkpoint
       if (problem !== null)
         ignored.push({ path: `${path}/${name}`, problem, consequence: CONSEQUENCE_IF_IGNORED[name] })
-      return byPartition(entries)
+      return checkpoint
     }
     this.#recoveryPoints = load(RECOVERY_POINT_CHECKPOINT)
     this.#firstDirty = load(CLEANER_CHECKPOINT)
@@ -142,10 +141,9 @@ export class LogDirectory {
 
   /** The partition's checkpointed offsets, as options for `Log.open`. */
   checkpointOf(topic: string, partition: number): Checkpointed {
-    const key = partitionDirectoryName(topic, partition)
-    const recoveryPoint = this.#recoveryPoints.get(key)?.offset
-    const logStartOffset = this.#logStarts.get(key)?.offset
-    const firstDirtyOffset = this.#firstDirty.get(key)?.offset
+    const recoveryPoint = this.#recoveryPoints.get(topic, partition)
+    const logStartOffset = this.#logStarts.get(topic, partition)
+    const firstDirtyOffset = this.#firstDirty.get(topic, partition)
     return {
       ...(firstDirtyOffset === undefined ? NO_OFFSETS : { firstDirtyOffset }),
       ...(recoveryPoint === undefined ? NO_OFFSETS : { recoveryPoint }),
@@ -155,7 +153,7 @@ export class LogDirectory {
 
   /** The checkpointed high watermark of a replicated partition, or 0 if there is none. */
   highWatermarkOf(topic: string, partition: number): number {
-    return this.#highWatermarks.get(partitionDirectoryName(topic, partition))?.offset ?? 0
+    return this.#highWatermarks.get(topic, partition) ?? 0
   }
 
   /**
@@ -163,12 +161,9 @@ export class LogDirectory {
    * before truncating the log there. Throws DiskError.
    */
   lowerCheckpoints(topic: string, partition: number, offset: number): void {
-    if (this.firstDirtyOffsetOf(topic, partition) > offset) this.saveFirstDirtyOffset(topic, partition, offset)
-    const key = partitionDirectoryName(topic, partition)
-    if (this.highWatermarkOf(topic, partition) > offset) {
-      this.#saveHighWatermarks(new Map(this.#highWatermarks).set(key, { topic, partition, offset }))
+    for (const checkpoint of [this.#firstDirty, this.#highWatermarks, this.#recoveryPoints]) {
+      if ((checkpoint.get(topic, partition) ?? 0) > offset) checkpoint.set(topic, partition, offset)
     }
-    if ((this.#recoveryPoints.get(key)?.offset ?? 0) > offset) this.#saveRecoveryPoint({ topic, partition, offset })
   }
 
   /**
@@ -176,29 +171,12 @@ export class LogDirectory {
    * partitions of the same name. Durable when it returns. Throws DiskError.
    */
   forgetCheckpoints(partitions: Iterable<{ readonly topic: string; readonly partition: number }>): void {
-    const recoveryPoints = new Map(this.#recoveryPoints)
-    const logStarts = new Map(this.#logStarts)
-    const highWatermarks = new Map(this.#highWatermarks)
     const keys = Array.from(partitions, ({ topic, partition }) => partitionDirectoryName(topic, partition))
     this.ballast.withReserve(() => this.journal.invalidate(keys))
-    for (const key of keys) {
-      highWatermarks.delete(key)
-      recoveryPoints.delete(key)
-      logStarts.delete(key)
+    const names = new Set(keys)
+    for (const checkpoint of [this.#firstDirty, this.#highWatermarks, this.#recoveryPoints, this.#logStarts]) {
+      checkpoint.remove((_, name) => names.has(name))
     }
-    if (keys.some(key => this.#firstDirty.has(key))) {
-      const firstDirty = new Map(this.#firstDirty)
-      for (const key of keys) firstDirty.delete(key)
-      this.#saveFirstDirty(firstDirty)
-    }
-    if (highWatermarks.size < this.#highWatermarks.size) this.#saveHighWatermarks(highWatermarks)
-    if (recoveryPoints.size < this.#recoveryPoints.size) {
-      this.#write(RECOVERY_POINT_CHECKPOINT, [...recoveryPoints.values()])
-      this.#recoveryPoints = recoveryPoints
-    }
-    if (logStarts.size === this.#logStarts.size) return
-    this.#write(LOG_START_CHECKPOINT, [...logStarts.values()])
-    this.#logStarts = logStarts
   }
 
   /**
@@ -207,35 +185,28 @@ export class LogDirectory {
    */
   adoptCheckpoints(log: CheckpointedLog, firstDirtyOffset: number): void {
     const { topic, partition, recoveryPoint, highWatermark } = log
-    const key = partitionDirectoryName(topic, partition)
     this.forgetCheckpoints([log])
     if (firstDirtyOffset >= 0) this.saveFirstDirtyOffset(topic, partition, firstDirtyOffset)
-    if (highWatermark !== undefined) {
-      this.#saveHighWatermarks(new Map(this.#highWatermarks).set(key, { topic, partition, offset: highWatermark }))
-    }
-    this.#saveRecoveryPoint({ topic, partition, offset: recoveryPoint })
+    if (highWatermark !== undefined) this.#highWatermarks.set(topic, partition, highWatermark)
+    this.#recoveryPoints.set(topic, partition, recoveryPoint)
   }
 
   /** The partition's first dirty offset in the cleaner checkpoint, or −1 if there is none. */
   firstDirtyOffsetOf(topic: string, partition: number): number {
-    return this.#firstDirty.get(partitionDirectoryName(topic, partition))?.offset ?? -1
+    return this.#firstDirty.get(topic, partition) ?? -1
   }
 
   /** Durably stores the first dirty offset, only after a round's segments are swapped in. Null removes the entry. */
   saveFirstDirtyOffset(topic: string, partition: number, offset: number | null): void {
-    const key = partitionDirectoryName(topic, partition)
-    if (offset === null && !this.#firstDirty.has(key)) return
-    const changed = new Map(this.#firstDirty)
-    if (offset === null) changed.delete(key)
-    else changed.set(key, { topic, partition, offset })
-    this.#saveFirstDirty(changed)
+    if (offset !== null) this.#firstDirty.set(topic, partition, offset)
+    else if (this.#firstDirty.get(topic, partition) !== undefined) {
+      this.#firstDirty.remove(entry => entry.topic === topic && entry.partition === partition)
+    }
   }
 
   /** Removes a deleted topic from the cleaner checkpoint. Durable when it returns. */
   forgetFirstDirtyOffsets(topic: string): void {
-    const kept = [...this.#firstDirty].filter(([, entry]) => entry.topic !== topic)
-    if (kept.length === this.#firstDirty.size) return
-    this.#saveFirstDirty(new Map(kept))
+    this.#firstDirty.remove(entry => entry.topic === topic)
   }
 
   /** Adds a log that is not among those given to `saveCheckpoints`: it is saved with them from now on. */
@@ -254,12 +225,10 @@ export class LogDirectory {
       if (highWatermark !== undefined) highWatermarks.push({ topic, partition, offset: highWatermark })
       if (logStartOffset > 0) starts.push({ topic, partition, offset: logStartOffset })
     }
-    this.#write(RECOVERY_POINT_CHECKPOINT, recovery)
-    this.#recoveryPoints = byPartition(recovery)
-    this.#write(LOG_START_CHECKPOINT, starts)
-    this.#logStarts = byPartition(starts)
+    this.#recoveryPoints.replace(recovery)
+    this.#logStarts.replace(starts)
     // Skip the file and its fsync if no partition is replicated.
-    if (highWatermarks.length + this.#highWatermarks.size > 0) this.#saveHighWatermarks(byPartition(highWatermarks))
+    if (highWatermarks.length + this.#highWatermarks.size > 0) this.#highWatermarks.replace(highWatermarks)
   }
 
   /** Writes the clean shutdown marker, as the last write. Skips it if the next startup must replay the journal. */
@@ -274,27 +243,6 @@ export class LogDirectory {
     this.journal.close()
     this.#lock.release()
   }
-
-  /** Memory changes only after the write, which must be retried if the disk was full. */
-  #saveRecoveryPoint(entry: OffsetEntry): void {
-    const changed = new Map(this.#recoveryPoints).set(partitionDirectoryName(entry.topic, entry.partition), entry)
-    this.#write(RECOVERY_POINT_CHECKPOINT, [...changed.values()])
-    this.#recoveryPoints = changed
-  }
-
-  #saveFirstDirty(firstDirty: Map<string, OffsetEntry>): void {
-    this.#write(CLEANER_CHECKPOINT, [...firstDirty.values()])
-    this.#firstDirty = firstDirty
-  }
-
-  #saveHighWatermarks(highWatermarks: Map<string, OffsetEntry>): void {
-    this.#write(HIGH_WATERMARK_CHECKPOINT, [...highWatermarks.values()])
-    this.#highWatermarks = highWatermarks
-  }
-
-  #write(checkpoint: string, entries: readonly OffsetEntry[]): void {
-    this.ballast.withReserve(() => writeOffsetCheckpoint(this.#disk, `${this.path}/${checkpoint}`, entries))
-  }
 }
 
 function corruptJournal(path: string): IgnoredFile {
@@ -305,8 +253,4 @@ function corruptJournal(path: string): IgnoredFile {
 function corruptMarker(path: string): IgnoredFile {
   const problem = 'it is not a clean shutdown marker, or its CRC-32C is wrong'
   return { path, problem, consequence: 'the shutdown is treated as unclean: all partitions are recovered' }
-}
-
-function byPartition(entries: readonly OffsetEntry[]): Map<string, OffsetEntry> {
-  return new Map(entries.map(entry => [partitionDirectoryName(entry.topic, entry.partition), entry]))
 }
