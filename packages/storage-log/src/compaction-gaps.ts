@@ -39,7 +39,7 @@ export class CompactionGaps {
   }
 
   /** Entries for this base offset: two if a swap was the last change, for the old and the new data file. */
-  of(baseOffset: number): readonly SegmentExtent[] {
+  extentsAt(baseOffset: number): readonly SegmentExtent[] {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
 
@@ -58,8 +58,8 @@ export class CompactionGaps {
 
   /** After a truncation, new segments may reuse the base offsets above `endOffset`. Durable when it returns. */
   truncateFromEnd(endOffset: number): void {
-    const kept = this.#extents.filter(extent => extent.endOffset <= endOffset)
-    if (kept.length < this.#extents.length) this.#write(kept)
+    const retained = this.#extents.filter(extent => extent.endOffset <= endOffset)
+    if (retained.length < this.#extents.length) this.#write(retained)
   }
 
   #write(extents: readonly SegmentExtent[]): void {

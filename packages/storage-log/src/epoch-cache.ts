@@ -1,6 +1,6 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log has a second
 // copy (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, readWhole } from '@streambus/base'
+import { assert, type Disk, readWhole, withFile } from '@streambus/base'
 import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
 
@@ -94,13 +94,10 @@ export class EpochCache {
   save(): void {
     if (this.#writtenEpoch <= this.#savedEpoch) return
     if (this.#hasFile) return this.#change(this.#epochs, this.#starts)
-    const file = this.#disk.open(this.#path, { create: true })
-    try {
+    withFile(this.#disk, this.#path, { create: true }, file => {
       file.truncate(0)
       file.write([checkpointBytes(rowsOf(this.#epochs, this.#starts))], 0)
-    } finally {
-      file.close()
-    }
+    })
     this.#saved()
   }
 
@@ -128,8 +125,8 @@ export class EpochCache {
 
   /** Removes the epochs that start at or after `endOffset`. */
   truncateFromEnd(endOffset: number): void {
-    const kept = this.#countBelow(endOffset)
-    if (kept < this.#starts.length) this.#change(this.#epochs.slice(0, kept), this.#starts.slice(0, kept))
+    const retained = this.#countBelow(endOffset)
+    if (retained < this.#starts.length) this.#change(this.#epochs.slice(0, retained), this.#starts.slice(0, retained))
   }
 
   /**
@@ -149,11 +146,11 @@ export class EpochCache {
    * epoch. Rewrites the file only if it lists such an epoch.
    */
   removeEmpty(endOffset: number): void {
-    const kept = this.#countBelow(endOffset)
-    if (kept === this.#starts.length) return
-    if ((this.#epochs[kept] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
-    this.#epochs = this.#epochs.slice(0, kept)
-    this.#starts = this.#starts.slice(0, kept)
+    const retained = this.#countBelow(endOffset)
+    if (retained === this.#starts.length) return
+    if ((this.#epochs[retained] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
+    this.#epochs = this.#epochs.slice(0, retained)
+    this.#starts = this.#starts.slice(0, retained)
     this.#writtenEpoch = Math.min(this.#writtenEpoch, this.latestEpoch)
   }
 
@@ -176,8 +173,11 @@ export class EpochCache {
 
   #with(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
     // An epoch that never wrote a record has no range of its own.
-    const kept = this.#countBelow(startOffset)
-    return { epochs: [...this.#epochs.slice(0, kept), epoch], starts: [...this.#starts.slice(0, kept), startOffset] }
+    const retained = this.#countBelow(startOffset)
+    return {
+      epochs: [...this.#epochs.slice(0, retained), epoch],
+      starts: [...this.#starts.slice(0, retained), startOffset]
+    }
   }
 
   #countBelow(startOffset: number): number {
@@ -251,8 +251,8 @@ export function saveCompactedEpochs(disk: Disk, directory: string, epochs: reado
 /** Call before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
   const saved = readCompactedEpochs(disk, directory)
-  const kept = saved.filter(({ baseOffset }) => baseOffset < endOffset)
-  if (kept.length < saved.length) saveCompactedEpochs(disk, directory, kept)
+  const retained = saved.filter(({ baseOffset }) => baseOffset < endOffset)
+  if (retained.length < saved.length) saveCompactedEpochs(disk, directory, retained)
 }
 
 function rowOf({ leaderEpoch, baseOffset }: EpochStart): string {

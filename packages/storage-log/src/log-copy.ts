@@ -1,5 +1,5 @@
 // Copies the files of a log to another directory while the log is in use.
-import { type Disk, readWhole, syncedFile } from '@streambus/base'
+import { type Disk, readWhole, syncedFile, withFile } from '@streambus/base'
 import { LogCorrupt } from './errors.ts'
 import { INDEX_KINDS, LEFTOVER_SUFFIXES, logFileName } from './file-names.ts'
 import type { Log } from './log.ts'
@@ -82,12 +82,7 @@ export class LogCopy {
       this.#write(name, readWhole(this.#disk, `${this.#source}/${name}`), 0)
     }
     for (const name of this.#unsynced) {
-      const file = this.#disk.open(`${this.directory}/${name}`)
-      try {
-        file.syncNow()
-      } finally {
-        file.close()
-      }
+      withFile(this.#disk, `${this.directory}/${name}`, {}, file => file.syncNow())
     }
     this.#disk.syncDirectory(this.directory)
   }
@@ -138,25 +133,19 @@ export class LogCopy {
 
   #read(name: string, position: number, sizeBytes: number): Buffer {
     const path = `${this.#source}/${name}`
-    const file = this.#disk.open(path, { readOnly: true })
-    try {
+    return withFile(this.#disk, path, { readOnly: true }, file => {
       const bytes = Buffer.allocUnsafe(sizeBytes)
       if (file.read(bytes, position) === sizeBytes) return bytes
       throw new LogCorrupt({ path, position, reason: 'the file is shorter than its segment', quarantined: null })
-    } finally {
-      file.close()
-    }
+    })
   }
 
   /** A write at position 0 creates or truncates the file. */
   #write(name: string, bytes: Buffer, position: number): void {
-    const file = this.#disk.open(`${this.directory}/${name}`, { create: position === 0 })
-    try {
+    withFile(this.#disk, `${this.directory}/${name}`, { create: position === 0 }, file => {
       this.#unsynced.add(name)
       if (position === 0) file.truncate(0)
       file.write([bytes], position)
-    } finally {
-      file.close()
-    }
+    })
   }
 }

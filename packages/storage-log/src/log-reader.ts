@@ -15,7 +15,7 @@ export class LogReader implements ReadHost {
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
   /** Null until a corruption listener is set. While it is null, reads leave CRC verification to consumers. */
-  #check: { readonly of: ReadVerifier; readonly listener: CorruptionListener } | null = null
+  #check: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
   #lastSegment: Segment | null = null
   #lastPosition = 0
@@ -36,18 +36,18 @@ export class LogReader implements ReadHost {
 
   /** Enables CRC verification of each batch at its first read, and sets the corruption listener. */
   onCorruption(listener: CorruptionListener): void {
-    this.#check ??= { of: new ReadVerifier(this.#segments, { pool: this.pool, clock: this.#clock }), listener }
+    this.#check ??= { verifier: new ReadVerifier(this.#segments, this.pool, this.#clock), listener }
   }
 
   distrust(): void {
-    this.#check?.of.distrust()
+    this.#check?.verifier.distrust()
   }
 
   /** Verifies all batches in steps, and reports the first corrupt one to the corruption listener. */
   *checkAll(stepBytes: number): Generator<number, void> {
     if (this.#check === null) return
     try {
-      yield* this.#check.of.all(stepBytes)
+      yield* this.#check.verifier.all(stepBytes)
     } catch (error) {
       if (isCorruption(error)) this.#reportCorruption(error)
       else if (!(error instanceof DiskError)) throw error
@@ -88,7 +88,7 @@ export class LogReader implements ReadHost {
     if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
-      this.#check?.of.findCorruption(this.#lastSegment as Segment, position, position + found.bytes) ?? null
+      this.#check?.verifier.findCorruption(this.#lastSegment as Segment, position, position + found.bytes) ?? null
     try {
       const corruption = this.attempt(check)
       if (corruption !== null && this.#reportCorruption(corruption)) throw corruption

@@ -1,5 +1,5 @@
 // Stores the first valid offset of a log in a small file of its own.
-import { type Disk, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
+import { type Disk, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
 import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
@@ -113,12 +113,7 @@ export class LogStart {
 
   #writeTemporary(offset: number): string {
     const path = `${this.#directory}/${LOG_START_FILE}.${this.#storeCount++}.tmp`
-    const file = this.#disk.open(path, { create: true })
-    try {
-      file.write([checkpointBytes([String(offset)])], 0)
-    } finally {
-      file.close()
-    }
+    withFile(this.#disk, path, { create: true }, file => file.write([checkpointBytes([String(offset)])], 0))
     return path
   }
 

@@ -14,7 +14,7 @@ import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
-import { readMarker } from './producer/producer-replay.ts'
+import { markerIn } from './producer/producer-replay.ts'
 import type { TransactionMarker } from './producer/producer-state.ts'
 import { MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
@@ -349,17 +349,6 @@ function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConf
     const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
     throw new AppendError('RECORD_LIST_TOO_LARGE', message)
   }
-}
-
-/** Decodes a transaction marker. Returns null for any other control batch. */
-function markerIn(
-  bytes: Buffer,
-  start: number,
-  batch: Pick<BatchSummary, 'producerId' | 'producerEpoch' | 'maxTimestamp'>
-): TransactionMarker | null {
-  const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
-  const end = readMarker(bytes, start + HEADER_BYTES)
-  return end === null ? null : { producerId, producerEpoch, timestampMs, ...end }
 }
 
 function result(kind: AppendResult['kind'], lastOffset: number, batch: BatchSummary): AppendResult {

@@ -42,13 +42,10 @@ export class ReadVerifier {
   #checked = new WeakMap<Segment, VerifiedRange>()
   #sinceMs = Number.NEGATIVE_INFINITY
 
-  constructor(
-    segments: SegmentList,
-    options: { readonly pool: ReadBufferPool; readonly clock: Pick<Clock, 'monotonicMs'> }
-  ) {
+  constructor(segments: SegmentList, pool: ReadBufferPool, clock: Pick<Clock, 'monotonicMs'>) {
     this.#segments = segments
-    this.#pool = options.pool
-    this.#clock = options.clock
+    this.#pool = pool
+    this.#clock = clock
     this.#expireIfDue()
   }
 
@@ -171,9 +168,9 @@ class ChunkReader {
   /** Loads `count` bytes at `position` unless they are buffered. Returns false if the file is too short. */
   has(position: number, count: number): boolean {
     if (position >= this.start && position + count <= this.#end) return true
-    const wanted = this.bytes.subarray(0, Math.min(this.bytes.length, this.#until - position))
+    const target = this.bytes.subarray(0, Math.min(this.bytes.length, this.#until - position))
     this.start = position
-    this.#end = position + this.#file.read(wanted, position)
+    this.#end = position + this.#file.read(target, position)
     return position + count <= this.#end
   }
 

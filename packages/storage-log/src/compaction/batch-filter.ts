@@ -53,9 +53,9 @@ export class BatchFilter {
   /** The records of the batch last passed to `decide`. */
   readonly record = new RecordIterator()
   /** Holds 1 for each kept record. Only the first `recordCount` elements are valid. */
-  keeps = new Uint8Array(1024)
+  retainFlags = new Uint8Array(1024)
   recordCount = 0
-  keptCount = 0
+  retainedCount = 0
   /** Largest timestamp of the kept records of a batch with CreateTime. */
   maxTimestamp = -1
   /** The delete horizon to set on the batch, or −1 if none. */
@@ -97,8 +97,8 @@ export class BatchFilter {
       return this.#actionWhenEmpty(reader)
     }
     this.#select(reader, isExpired)
-    stats.recordsKept += this.keptCount
-    if (this.keptCount === 0) return this.#actionWhenEmpty(reader)
+    stats.recordsKept += this.retainedCount
+    if (this.retainedCount === 0) return this.#actionWhenEmpty(reader)
     const needsHorizon = this.#hasTombstone || (isDiscardable && isControl)
     // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
     const lacksHorizon = this.#isPurging && needsHorizon && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
@@ -106,10 +106,10 @@ export class BatchFilter {
     // that had just read the value would keep it.
     const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
-    const keptUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
-    if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
-      stats.nextHorizonMs = keptUntilMs
-    return this.keptCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
+    const retainUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
+    if (retainUntilMs >= 0 && (stats.nextHorizonMs < 0 || retainUntilMs < stats.nextHorizonMs))
+      stats.nextHorizonMs = retainUntilMs
+    return this.retainedCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
   }
 
   #actionWhenEmpty({ batch }: BatchReader): BatchAction {
@@ -130,22 +130,22 @@ export class BatchFilter {
     const { batch, bytes, at } = reader
     const { record } = this
     record.begin(reader, this.recordCount)
-    if (this.keeps.length < this.recordCount) this.keeps = new Uint8Array(this.recordCount * 2)
+    if (this.retainFlags.length < this.recordCount) this.retainFlags = new Uint8Array(this.recordCount * 2)
     const baseTimestamp = readBaseTimestamp(bytes, at)
-    this.keptCount = 0
+    this.retainedCount = 0
     this.maxTimestamp = -1
     this.#hasTombstone = false
     for (let i = 0; record.next(); i++) {
-      const isKept = batch.isControl || this.#isKept(batch.baseOffset + record.offsetDelta, isExpired)
-      this.keeps[i] = isKept ? 1 : 0
-      if (!isKept) continue
-      this.keptCount++
+      const isRetained = batch.isControl || this.#isRetained(batch.baseOffset + record.offsetDelta, isExpired)
+      this.retainFlags[i] = isRetained ? 1 : 0
+      if (!isRetained) continue
+      this.retainedCount++
       if (record.valueBytes < 0) this.#hasTombstone = true
       this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + record.timestampDelta)
     }
   }
 
-  #isKept(offset: number, isExpired: boolean): boolean {
+  #isRetained(offset: number, isExpired: boolean): boolean {
     const { map, endOffset, stats } = this.#rules
     if (offset >= endOffset) return true
     const { record } = this

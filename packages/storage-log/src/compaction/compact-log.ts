@@ -97,10 +97,10 @@ export function compactLog(input: CompactionInput, host: CompactionHost): Compac
   const stats = newStats()
   const startMs = host.clock.monotonicMs()
   const groups: CleanedGroup[] = []
-  const take = host.onGroup ?? (group => void groups.push(group))
+  const onGroup = host.onGroup ?? (group => void groups.push(group))
   let isDone = false
   try {
-    const endOffset = new Round(input, host, stats).run(take)
+    const endOffset = new Round(input, host, stats).run(onGroup)
     isDone = true
     return { outcome: 'done', groups, endOffset, stats }
   } catch (error) {
@@ -132,7 +132,7 @@ class Round {
   }
 
   /** Returns the new first dirty offset. */
-  run(take: (group: CleanedGroup) => void): number {
+  run(onGroup: (group: CleanedGroup) => void): number {
     const input = this.#input
     const { firstDirtyOffset } = input
     if (input.upToOffset <= firstDirtyOffset) return firstDirtyOffset
@@ -148,7 +148,7 @@ class Round {
       this.#stats.mapBytesRead = this.#reader.bytesRead
       this.#stats.keys = map.size
       this.#stats.isMapFull = endOffset < upToOffset
-      this.#rewrite({ map, endOffset, upToOffset, aborted }, take)
+      this.#rewrite({ map, endOffset, upToOffset, aborted }, onGroup)
       // A skipped segment still has superseded records, so the dirty section must stay dirty.
       return this.#stats.segmentsSkipped > 0 ? firstDirtyOffset : endOffset
     } finally {
@@ -158,7 +158,7 @@ class Round {
 
   #rewrite(
     range: { map: KeyMap; endOffset: number; upToOffset: number; aborted: readonly AbortedRange[] },
-    take: (group: CleanedGroup) => void
+    onGroup: (group: CleanedGroup) => void
   ): void {
     const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
     const filter = new BatchFilter({
@@ -195,7 +195,7 @@ class Round {
       } else if (cleaned !== null) {
         this.#stats.bytesWritten += cleaned.sizeBytes
         budget.spend(cleaned)
-        take(cleaned)
+        onGroup(cleaned)
       }
     }
   }

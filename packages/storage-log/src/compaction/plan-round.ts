@@ -44,7 +44,7 @@ export interface PlanRoundOptions extends RoundBounds {
 
 /** Throws LogCorrupt, DiskError: ages of dirty segments may have to be read. */
 export function planRound(options: PlanRoundOptions): CompactionRound {
-  const { log, segments, nowMs, lastStableOffset, highWatermark, skips } = options
+  const { log, segments, nowMs, highWatermark, skips } = options
   const { config, durableEndOffset } = log
   const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
@@ -53,15 +53,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
       backdated(segmentMetadata(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
     )
   const metadata = metadataFrom(dirtyFrom)
-  const plan = planCompaction({
-    segments: metadata,
-    firstDirtyOffset: dirtyFrom,
-    lastStableOffset,
-    highWatermark,
-    durableEndOffset,
-    nowMs,
-    config
-  })
+  const plan = planCompaction({ ...options, segments: metadata, firstDirtyOffset: dirtyFrom, durableEndOffset, config })
   const input = (): RoundInput => ({
     directory: log.directory,
     // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.

@@ -33,11 +33,11 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
   const { record, newHorizonMs } = filter
   const shift = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
-  const plain = Buffer.allocUnsafe(record.records.length + (newHorizonMs < 0 ? 0 : filter.keptCount * GROWTH_MAX))
+  const plain = Buffer.allocUnsafe(record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * GROWTH_MAX))
   let to = 0
   record.rewind(filter.recordCount)
   for (let i = 0; record.next(); i++) {
-    if (filter.keeps[i] !== 1) continue
+    if (filter.retainFlags[i] !== 1) continue
     if (newHorizonMs < 0) to += record.records.copy(plain, to, record.start, record.end)
     else to = writeShifted(plain, to, record, shift)
   }
@@ -51,7 +51,7 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
     writeInt64(result, BASE_TIMESTAMP_AT, newHorizonMs)
   }
   writeInt64(result, MAX_TIMESTAMP_AT, batch.isLogAppendTime ? batch.maxTimestamp : filter.maxTimestamp)
-  result.writeInt32BE(filter.keptCount, RECORD_COUNT_AT)
+  result.writeInt32BE(filter.retainedCount, RECORD_COUNT_AT)
   recomputeCrc(result, 0, result.length)
   return result
 }

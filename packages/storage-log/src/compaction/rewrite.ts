@@ -1,4 +1,5 @@
 // Merges adjacent segments into one compacted `.cleaned` segment.
+import { withFile } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
@@ -64,13 +65,11 @@ export function rewriteGroup(
 /** Copies the kept records into `cleaned`. Returns true if any batch was dropped or changed. */
 function copySegments(group: readonly SegmentMetadata[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
   let isChanged = false
-  let isDone = false
   try {
     for (const segment of group) {
       if (segment.sizeBytes === 0) continue
       const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
-      const file = options.disk.open(path, { readOnly: true })
-      try {
+      withFile(options.disk, path, { readOnly: true }, file => {
         options.reader.begin(file, segment.sizeBytes)
         const { batch } = options.reader
         for (let position = 0, nextOffset = segment.baseOffset; options.reader.next(); position += batch.sizeBytes) {
@@ -82,14 +81,12 @@ function copySegments(group: readonly SegmentMetadata[], cleaned: CleanedSegment
           nextOffset = batch.lastOffset + 1
           if (!copyBatch(cleaned, options)) isChanged = true
         }
-      } finally {
-        file.close()
-      }
+      })
     }
-    isDone = true
     return isChanged
-  } finally {
-    if (!isDone) cleaned.abandon()
+  } catch (error) {
+    cleaned.abandon()
+    throw error
   }
 }
 

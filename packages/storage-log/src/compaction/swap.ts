@@ -1,5 +1,5 @@
 // Replaces segments by their compacted version so that a crash at any moment does no harm.
-import { type Disk, mayBeInUse, readWhole } from '@streambus/base'
+import { type Disk, mayBeInUse, readWhole, withFile } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import {
@@ -26,15 +26,12 @@ export interface Replacement {
  */
 export function writeManifest(disk: Disk, directory: string, replaced: readonly number[]): void {
   const path = `${directory}/${manifestName(replaced[0] as number)}${CLEANED_SUFFIX}`
-  const file = disk.open(path, { create: true })
-  try {
+  withFile(disk, path, { create: true }, file => {
     const bytes = Buffer.from(printManifest(replaced))
     file.write([bytes], 0)
     file.truncate(bytes.length)
     file.syncNow()
-  } finally {
-    file.close()
-  }
+  })
   disk.syncDirectory(directory)
 }
 

@@ -1,5 +1,5 @@
 // Finds aborted transactions in a log, and transaction markers that are no longer needed, for compaction.
-import type { Disk, DiskFile } from '@streambus/base'
+import { type Disk, type DiskFile, withFile } from '@streambus/base'
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
@@ -100,8 +100,7 @@ class TransactionScan {
 /** Scans one segment. Returns false once the scan has reached `decidedOffset`. */
 function scanFile(options: TransactionScanOptions, segment: SegmentMetadata, scan: TransactionScan): boolean {
   const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
-  const file = options.disk.open(path, { readOnly: true })
-  try {
+  return withFile(options.disk, path, { readOnly: true }, file => {
     const scanner = new BatchScanner(file, { from: 0, until: segment.sizeBytes, chunkBytes: SCAN_CHUNK_BYTES })
     const { batch } = scanner
     let accounted = 0
@@ -120,9 +119,7 @@ function scanFile(options: TransactionScanOptions, segment: SegmentMetadata, sca
       else scan.data(batch)
     }
     return true
-  } finally {
-    file.close()
-  }
+  })
 }
 
 function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndMarker | null {

@@ -10,7 +10,7 @@ const FILE = '.kafka_cleanshutdown'
 export class CleanShutdownMarker {
   readonly #disk: Disk
   readonly #directory: string
-  #wasDamaged = false
+  #wasCorrupt = false
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
@@ -25,13 +25,13 @@ export class CleanShutdownMarker {
     this.#disk.unlink(path)
     this.#disk.syncDirectory(this.#directory)
     const marker = parseCleanMarker(text)
-    this.#wasDamaged = marker === null
+    this.#wasCorrupt = marker === null
     return marker
   }
 
   /** Whether `take` found a corrupt marker. */
   get wasDamaged(): boolean {
-    return this.#wasDamaged
+    return this.#wasCorrupt
   }
 
   /** Writes the marker durably. Call it only after all logs are closed cleanly and all checkpoints are written. */

@@ -1,5 +1,5 @@
 // Records which unreplicated partitions a log directory has had, so that a missing one is not taken for a new one.
-import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
+import { type Disk, DiskError, readWhole, replaceWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 
 /** One line per partition, "index topicId". A torn or corrupt line names no topic, so there is no checksum. */
@@ -46,13 +46,10 @@ export class SoleReplicas {
     this.#listed.set(line, { topicId, index })
     this.#isUnsaved = true
     try {
-      const file = this.#disk.open(this.#path, { create: true })
-      try {
+      withFile(this.#disk, this.#path, { create: true }, file => {
         // The leading newline ends a torn line.
         file.write([Buffer.from(`\n${line}\n`)], file.sizeBytes())
-      } finally {
-        file.close()
-      }
+      })
     } catch (error) {
       if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
     }

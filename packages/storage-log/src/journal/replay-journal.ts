@@ -1,5 +1,5 @@
 // Replays the journal into the segment files after a crash, before the logs are opened.
-import { type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
+import { type Disk, DiskError, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
 import { type Generation, type GenerationEnd, IDENTITY, type JournalEntry, readGeneration } from './journal-frame.ts'
@@ -38,8 +38,7 @@ export function replayJournal(disk: Disk, directory: string): RecoveredJournalFi
 }
 
 function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
-  const file = disk.open(path)
-  try {
+  withFile(disk, path, {}, file => {
     const bytes = Buffer.alloc(untilBytes)
     file.read(bytes, 0)
     file.write([bytes], 0)
@@ -47,9 +46,7 @@ function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
     file.truncate(untilBytes)
     // Fsync before the other file is written, because this file may invalidate entries in it.
     file.syncNow()
-  } finally {
-    file.close()
-  }
+  })
 }
 
 /** Reads both journal files, and returns the entries to replay for each log. Throws DiskError. */
@@ -145,12 +142,7 @@ function openForReplay(disk: Disk, path: string): DiskFile {
 export function syncLastSegment(disk: Disk, directory: string): void {
   const last = lastSegment(disk, directory)
   if (last === null) return
-  const file = disk.open(last.path)
-  try {
-    file.syncNow()
-  } finally {
-    file.close()
-  }
+  withFile(disk, last.path, {}, file => file.syncNow())
 }
 
 function lastSegment(disk: Disk, directory: string): { readonly path: string; readonly baseOffset: number } | null {

@@ -35,9 +35,10 @@ export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): b
 export function withoutStale(file: DiskFile, entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const conflicts = entries.map(entry => firstConflict(file, entry))
   const valid = inValidBatches(file, conflicts)
-  let kept = conflicts.findLastIndex(position => valid.has(position)) + 1
-  while (kept > 0 && entries[kept]?.position === endOf(entries[kept - 1] as JournalEntry)) kept++
-  return entries.slice(kept)
+  let firstValid = conflicts.findLastIndex(position => valid.has(position)) + 1
+  while (firstValid > 0 && entries[firstValid]?.position === endOf(entries[firstValid - 1] as JournalEntry))
+    firstValid++
+  return entries.slice(firstValid)
 }
 
 function endOf({ position, bytes }: JournalEntry): number {

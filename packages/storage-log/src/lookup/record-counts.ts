@@ -30,7 +30,7 @@ export class RecordCounts {
 
   /** Records in [fromOffset, untilOffset). Throws LogCorrupt, DiskError, SegmentOffline. */
   count(log: SearchedLog, search: CountSearch): RecordCount {
-    const count = log.lookUp(segments => new CountScan(this.#cache, { log, segments, search }).run())
+    const count = log.lookUp(segments => new CountScan(this.#cache, log, segments, search).run())
     if (count.isDone) this.#cache.dropAborted()
     return count
   }
@@ -97,12 +97,12 @@ class CountScan {
   readonly #search: CountSearch
   #batchesLeft: number
 
-  constructor(known: CountCache, of: { log: SearchedLog; segments: SegmentView; search: CountSearch }) {
-    this.#cache = known
-    this.#log = of.log
-    this.#segments = of.segments
-    this.#search = of.search
-    this.#batchesLeft = of.search.batchesMax ?? BATCHES_MAX
+  constructor(cache: CountCache, log: SearchedLog, segments: SegmentView, search: CountSearch) {
+    this.#cache = cache
+    this.#log = log
+    this.#segments = segments
+    this.#search = search
+    this.#batchesLeft = search.batchesMax ?? BATCHES_MAX
   }
 
   run(): RecordCount {

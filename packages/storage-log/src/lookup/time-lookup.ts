@@ -121,10 +121,9 @@ export interface RecordTime {
 export function firstRecordSince(
   segment: Segment,
   scanner: BatchScanner,
-  wanted: { fromOffset: number; timestamp: number }
+  { fromOffset, timestamp }: { fromOffset: number; timestamp: number }
 ): RecordTime | null {
   const { batch } = scanner
-  const { fromOffset, timestamp } = wanted
   if (batch.lastOffset < fromOffset) return null
   if (batch.isLogAppendTime) {
     if (batch.maxTimestamp < timestamp) return null

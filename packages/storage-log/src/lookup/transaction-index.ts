@@ -85,28 +85,24 @@ export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | nu
 /** Aborted transactions by producer. */
 export class AbortedRanges {
   /** Each list is sorted by marker offset, and so also by first offset: a producer has one transaction at a time. */
-  readonly #byProducer = new Map<number, AbortedTransaction[]>()
+  readonly #byProducer: Map<number, AbortedTransaction[]>
 
   /** Ignores transactions whose marker is at or above `untilOffset`. */
   constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
-    for (const transaction of transactions) {
-      if (transaction.lastOffset >= untilOffset) continue
-      const ofProducer = this.#byProducer.get(transaction.producerId)
-      if (ofProducer === undefined) this.#byProducer.set(transaction.producerId, [transaction])
-      else ofProducer.push(transaction)
-    }
+    const decided = transactions.filter(({ lastOffset }) => lastOffset < untilOffset)
+    this.#byProducer = Map.groupBy(decided, ({ producerId }) => producerId)
   }
 
   has({ producerId, baseOffset }: StoredBatch): boolean {
-    const ofProducer = this.#byProducer.get(producerId)
-    if (ofProducer === undefined) return false
+    const transactions = this.#byProducer.get(producerId)
+    if (transactions === undefined) return false
     let low = 0
-    let high = ofProducer.length
+    let high = transactions.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((ofProducer[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
+      if ((transactions[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
       else high = middle
     }
-    return (ofProducer[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
+    return (transactions[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
   }
 }

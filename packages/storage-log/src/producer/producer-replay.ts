@@ -4,7 +4,7 @@ import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { Segment } from '../segment/segment.ts'
 import { type StoredBatch, VarintCursor } from '../segment/stored-batch.ts'
 import type { SnapshotFiles, SnapshotRestore } from './producer-snapshot.ts'
-import type { ProducerState } from './producer-state.ts'
+import type { ProducerState, SequencedBatch, TransactionMarker } from './producer-state.ts'
 
 export interface ReplayOptions {
   readonly segments: readonly Segment[]
@@ -73,14 +73,17 @@ function replaySegment(segment: Segment, options: SegmentReplay): void {
 function applyMarkerAt(segment: Segment, position: number, batch: StoredBatch, options: SegmentReplay): void {
   const bytes = Buffer.allocUnsafe(batch.sizeBytes)
   segment.handle.read(bytes, position)
-  const marker = readMarker(bytes, HEADER_BYTES)
+  const marker = markerIn(bytes, 0, batch)
   if (marker === null) return
-  const aborted = options.state.applyMarker({ ...markerOf(batch), ...marker }, batch.lastOffset, options.nowMs)
+  const aborted = options.state.applyMarker(marker, batch.lastOffset, options.nowMs)
   if (aborted !== null) options.onAborted?.(aborted)
 }
 
-function markerOf(batch: StoredBatch): { producerId: number; producerEpoch: number; timestampMs: number } {
-  return { producerId: batch.producerId, producerEpoch: batch.producerEpoch, timestampMs: batch.maxTimestamp }
+/** Decodes the transaction marker whose batch begins at `start`. Returns null for any other control batch. */
+export function markerIn(bytes: Buffer, start: number, batch: SequencedBatch): TransactionMarker | null {
+  const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
+  const end = readMarker(bytes, start + HEADER_BYTES)
+  return end === null ? null : { producerId, producerEpoch, timestampMs, ...end }
 }
 
 export interface EndMarker {

@@ -69,7 +69,7 @@ export function decodeSnapshot(
 }
 
 /** A second snapshot is kept, so that a corrupt one only causes a longer replay and loses no state. */
-const SNAPSHOTS_KEPT = 2
+const RETAINED_SNAPSHOTS = 2
 
 export interface SnapshotRestore {
   /** The producer state after all records below `offset`. */
@@ -102,9 +102,9 @@ export class SnapshotFiles {
     if (this.#offsets[0] === offset) return
     replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
     const all = [offset, ...this.#offsets]
-    const kept = all.filter((each, i) => i < SNAPSHOTS_KEPT || each === activeBaseOffset)
-    for (const old of all) if (!kept.includes(old)) this.#disk.unlink(this.#path(old))
-    this.#offsets = kept
+    const retained = all.filter((each, i) => i < RETAINED_SNAPSHOTS || each === activeBaseOffset)
+    for (const old of all) if (!retained.includes(old)) this.#disk.unlink(this.#path(old))
+    this.#offsets = retained
   }
 
   /**
@@ -112,11 +112,11 @@ export class SnapshotFiles {
    * truncated, once the log has grown past its offset again.
    */
   dropAbove(endOffset: number): void {
-    const kept = this.#offsets.filter(offset => offset <= endOffset)
-    if (kept.length === this.#offsets.length) return
+    const retained = this.#offsets.filter(offset => offset <= endOffset)
+    if (retained.length === this.#offsets.length) return
     for (const offset of this.#offsets) if (offset > endOffset) this.#disk.unlink(this.#path(offset))
     this.#disk.syncDirectory(this.#directory)
-    this.#offsets = kept
+    this.#offsets = retained
   }
 
   /**

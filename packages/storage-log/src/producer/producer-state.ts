@@ -4,7 +4,7 @@ import { AppendError } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
 /** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
-const BATCHES_KEPT = 5
+const CACHED_BATCHES = 5
 const FIELDS = 4
 const SEQUENCES = 2 ** 31
 /** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
@@ -96,7 +96,7 @@ export class ProducerEntry {
       (isNext ? this.#consecutiveSequences : 0) + offsetDelta + 1,
       CONSECUTIVE_SEQUENCES_MAX
     )
-    if (this.#batches.length < BATCHES_KEPT * FIELDS) {
+    if (this.#batches.length < CACHED_BATCHES * FIELDS) {
       this.#batches.push(lastSequence, lastOffset, offsetDelta, timestampMs)
       return
     }
@@ -105,7 +105,7 @@ export class ProducerEntry {
     this.#batches[slot + 1] = lastOffset
     this.#batches[slot + 2] = offsetDelta
     this.#batches[slot + 3] = timestampMs
-    this.#first = (this.#first + 1) % BATCHES_KEPT
+    this.#first = (this.#first + 1) % CACHED_BATCHES
   }
 
   #sequencesSince(sequence: number): number {
@@ -113,7 +113,7 @@ export class ProducerEntry {
   }
 
   #slot(batch: number): number {
-    return ((this.#first + batch) % BATCHES_KEPT) * FIELDS
+    return ((this.#first + batch) % CACHED_BATCHES) * FIELDS
   }
 }
 

@@ -34,7 +34,7 @@ export function findHoles(search: HoleSearch): FoundHoles {
   for (const segment of segments.slice(0, -1)) {
     // `endOffset` is where the next segment begins.
     const { baseOffset, sizeBytes, endOffset, path } = segment
-    const recorded = gaps.of(baseOffset)
+    const recorded = gaps.extentsAt(baseOffset)
     if (recorded.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
     const sealed = segment.footerExtent()
     const known = sealed === null ? recorded : [...recorded, sealed]

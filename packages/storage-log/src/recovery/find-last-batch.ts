@@ -1,5 +1,5 @@
 // Finds how far a log reached that cannot be opened, so that an election can compare it with other replicas.
-import type { Disk, DiskFile } from '@streambus/base'
+import { type Disk, type DiskFile, withFile } from '@streambus/base'
 import { CORRUPT_SUFFIX, parseLogFileName } from '../file-names.ts'
 import { MAX_RELATIVE_OFFSET } from '../roll-policy.ts'
 import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
@@ -25,15 +25,10 @@ export function findLastBatch(disk: Disk, directory: string): LastBatch | null {
   let lastBaseOffset = -1
   for (const { name, baseOffset } of files.sort((a, b) => b.baseOffset - a.baseOffset)) {
     if (baseOffset < lastBaseOffset) break
-    const file = disk.open(`${directory}/${name}`, { readOnly: true })
-    try {
-      const found = lastBatchIn(file, baseOffset)
-      if (found === null || found.endOffset <= (last?.endOffset ?? -1)) continue
-      last = found
-      lastBaseOffset = baseOffset
-    } finally {
-      file.close()
-    }
+    const found = withFile(disk, `${directory}/${name}`, { readOnly: true }, file => lastBatchIn(file, baseOffset))
+    if (found === null || found.endOffset <= (last?.endOffset ?? -1)) continue
+    last = found
+    lastBaseOffset = baseOffset
   }
   return last
 }

@@ -30,16 +30,16 @@ export interface RecoveryPlan {
 export function planRecovery(input: RecoveryInput): RecoveryPlan {
   const bases = offsetsOf(input.names, 'log')
   // Segments below the log start offset are deleted. A crash during their deletion may have left any of them.
-  const kept = bases.filter((_, i) => i === bases.length - 1 || (bases[i + 1] as number) > input.logStartOffset)
-  const active = kept.at(-1)
+  const retained = bases.filter((_, i) => i === bases.length - 1 || (bases[i + 1] as number) > input.logStartOffset)
+  const active = retained.at(-1)
   return {
     quarantined: input.names.find(name => name.endsWith(CORRUPT_SUFFIX)) ?? null,
     deletions: [
       ...input.names.filter(name => LEFTOVER_SUFFIXES.some(suffix => name.endsWith(suffix))),
-      ...bases.filter(base => !kept.includes(base)).map(base => logFileName(base, 'log')),
-      ...orphans(input.names, kept)
+      ...bases.filter(base => !retained.includes(base)).map(base => logFileName(base, 'log')),
+      ...orphans(input.names, retained)
     ],
-    segments: kept,
+    segments: retained,
     snapshots: offsetsOf(input.names, 'snapshot').reverse(),
     activeMode: active === undefined ? 'create' : input.cleanStart ? 'trust' : 'scan',
     // A roll fsyncs the old segment before the new one exists, so only the last one can hold unsynced batches.

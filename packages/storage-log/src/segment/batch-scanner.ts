@@ -81,9 +81,9 @@ export class BatchScanner {
     if (this.#chunkBytes > 0 && this.#chunk.length < this.#chunkBytesMax) {
       this.#chunk = Buffer.allocUnsafe(Math.min(this.#chunkBytesMax, this.#chunk.length * 4))
     }
-    const wanted = Math.min(this.#chunk.length, this.#endPosition - position)
+    const length = Math.min(this.#chunk.length, this.#endPosition - position)
     this.#chunkStart = position
-    this.#chunkBytes = this.#file.read(this.#chunk.subarray(0, wanted), position)
+    this.#chunkBytes = this.#file.read(this.#chunk.subarray(0, length), position)
     return this.#chunkBytes >= HEADER_BYTES
   }
 }

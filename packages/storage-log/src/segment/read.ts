@@ -123,17 +123,17 @@ export function emptyRead(nextOffset: number): ReadResult {
 export function readBatches(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options
   const available = segment.sizeBytes - position
-  const wanted = Math.min(available, Math.max(bytesMax, HEADER_BYTES))
-  if (wanted > bytesAtOnce) return readDeferred(segment, position, host, options)
-  let pooled = fill(segment, position, pool, wanted)
+  const readBytes = Math.min(available, Math.max(bytesMax, HEADER_BYTES))
+  if (readBytes > bytesAtOnce) return readDeferred(segment, position, host, options)
+  let pooled = fill(segment, position, pool, readBytes)
   const firstBytes = readSizeInBytes(pooled, 0)
   if (firstBytes < HEADER_BYTES || firstBytes > available) {
     pool.give(pooled)
     throw invalidSizeError(segment, position, firstBytes)
   }
-  let limit = Math.min(wanted, bytesMax)
+  let limit = Math.min(readBytes, bytesMax)
   if (firstBytes > limit) limit = options.minOneBatch ? firstBytes : 0
-  if (limit > wanted) {
+  if (limit > readBytes) {
     pool.give(pooled)
     if (limit > bytesAtOnce) return readDeferred(segment, position, host, options)
     pooled = fill(segment, position, pool, limit)

@@ -35,8 +35,8 @@ export class SealedLookup {
     const isBelow = (bytes: Buffer, at: number): boolean =>
       bytes.readInt32BE(at) <= relative && bytes.readInt32BE(at + 4) <= positionMax
     return this.#withIndexFile('index', file => {
-      const entry = lastEntry(file, INDEX_ENTRY_BYTES, isBelow)
-      if (entry === null) return 0
+      const [entry] = pageBefore(file, { entryBytes: INDEX_ENTRY_BYTES, count: 1, isBelow })
+      if (entry === undefined) return 0
       const position = entry.readInt32BE(4)
       const scanner = this.#scannerAt(position, HEADER_BYTES)
       const isValid = scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absolute(entry.readInt32BE(0))
@@ -100,11 +100,6 @@ export class SealedLookup {
 
 function readTimestamp(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
-}
-
-/** The last entry that satisfies `isBelow`, or null. The entries that satisfy it must be a prefix of the file. */
-function lastEntry(file: DiskFile, entryBytes: number, isBelow: (bytes: Buffer, at: number) => boolean): Buffer | null {
-  return pageBefore(file, { entryBytes, count: 1, isBelow }).at(-1) ?? null
 }
 
 /** Returns up to two of the last time index entries below `timestamp`. */

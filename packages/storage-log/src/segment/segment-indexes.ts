@@ -1,5 +1,5 @@
 // Loads, checks, rebuilds and saves the indexes of one segment.
-import { type Disk, type DiskFile, readWhole } from '@streambus/base'
+import { type Disk, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { INDEX_KINDS, type LogFileKind } from '../file-names.ts'
@@ -12,7 +12,7 @@ import {
   encodeTransactionIndex,
   type IndexFooter
 } from '../lookup/transaction-index.ts'
-import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
+import { type BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import { StoredBatch } from './stored-batch.ts'
 
 /** The data file that the indexes describe. */
@@ -23,6 +23,7 @@ export interface IndexedSegment {
   readonly sizeBytes: number
   readonly handle: DiskFile
   pathOf(kind: LogFileKind): string
+  scannerAt(position: number, chunkBytes: number): BatchScanner
   advance(scanner: BatchScanner): boolean
 }
 
@@ -79,16 +80,13 @@ export class SegmentIndexes {
     return this.#fileBytes
   }
 
-  /** False if the index files have changed since the last `measureFiles`. */
-  get areFilesMeasured(): boolean {
-    return !this.#isFileBytesStale
-  }
-
-  /** Updates `fileBytes` with three stat calls. Throws DiskError. */
-  measureFiles(): void {
+  /** Updates `fileBytes` if the files have changed. Returns true if that needed no I/O. Throws DiskError. */
+  measureFiles(): boolean {
+    if (!this.#isFileBytesStale) return true
     const { disk } = this.#segment
     this.#isFileBytesStale = false
     this.#fileBytes = INDEX_KINDS.reduce((sum, kind) => sum + (disk.sizeOf(this.#segment.pathOf(kind)) ?? 0), 0)
+    return false
   }
 
   filesChanged(): void {
@@ -336,7 +334,7 @@ export class SegmentIndexes {
    * no new transaction marker.
    */
   #indexFrom(position: number): number {
-    const scanner = this.#scannerAt(position, SCAN_CHUNK_BYTES)
+    const scanner = this.#segment.scannerAt(position, SCAN_CHUNK_BYTES)
     const { batch } = scanner
     let endOffset = this.#segment.baseOffset
     let isMarkerUnknown = false
@@ -361,7 +359,7 @@ export class SegmentIndexes {
     const lastOffset = this.#segment.baseOffset + relativeOffset
     const entry = this.#offsets.floorByOffset(relativeOffset)
     if (entry >= 0 && !this.#isEntryValid(entry)) return -1
-    const scanner = this.#scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
+    const scanner = this.#segment.scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
     const { batch } = scanner
     while (this.#segment.advance(scanner)) {
       if (batch.lastOffset < lastOffset) continue
@@ -393,11 +391,6 @@ export class SegmentIndexes {
     const batch = new StoredBatch()
     batch.read(bytes, 0)
     return batch.isPlausible && position + batch.sizeBytes <= this.#segment.sizeBytes ? batch : null
-  }
-
-  #scannerAt(position: number, chunkBytes: number): BatchScanner {
-    const { handle, sizeBytes } = this.#segment
-    return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
   }
 
   #readFooter(): ReturnType<typeof decodeTransactionIndex> {
@@ -432,12 +425,9 @@ export class SegmentIndexes {
   /** Writes `bytes` at the end of a file that then has `sizeBytes`. */
   #append(kind: LogFileKind, bytes: Buffer, sizeBytes: number): void {
     this.filesChanged()
-    const file = this.#segment.disk.open(this.#segment.pathOf(kind), { create: true })
-    try {
+    withFile(this.#segment.disk, this.#segment.pathOf(kind), { create: true }, file => {
       if (bytes.length > 0) file.write([bytes], sizeBytes - bytes.length)
       file.truncate(sizeBytes)
-    } finally {
-      file.close()
-    }
+    })
   }
 }

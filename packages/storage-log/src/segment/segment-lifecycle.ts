@@ -1,5 +1,5 @@
 // Creates, opens and deletes segments on disk.
-import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
+import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import { Segment, type SegmentContext } from './segment.ts'
 
@@ -61,12 +61,7 @@ export function* beginLog(
   disk.makeDirectory(directory)
   disk.open(`${directory}/${logFileName(0, 'log')}`, { create: true }).close()
   const path = `${directory}/${own.name}`
-  const file = disk.open(path, { create: true })
-  try {
-    file.write([own.bytes], 0)
-  } finally {
-    file.close()
-  }
+  withFile(disk, path, { create: true }, file => file.write([own.bytes], 0))
   yield () => syncedFile(disk, path)
   yield () => syncedDirectory(disk, directory)
 }

@@ -104,9 +104,7 @@ export class Segment {
 
   /** Measures the index files if they have changed. Returns true if that needed no I/O. Throws DiskError. */
   measureIndexFiles(): boolean {
-    if (this.#indexes.areFilesMeasured) return true
-    this.#indexes.measureFiles()
-    return false
+    return this.#indexes.measureFiles()
   }
 
   /** The largest record timestamp, or −1 if no record has one. */
@@ -151,10 +149,10 @@ export class Segment {
    * Handle a DiskError as for `write`.
    */
   reserve(bytes: number): void {
-    const wanted = this.sizeBytes + bytes
+    const requiredBytes = this.sizeBytes + bytes
     const from = Math.max(this.sizeBytes, this.#reservedBytes)
-    if (wanted <= from) return
-    const until = Math.ceil(wanted / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
+    if (requiredBytes <= from) return
+    const until = Math.ceil(requiredBytes / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
     const steps = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
     steps[0] = ZEROS.subarray(0, until - from - (steps.length - 1) * RESERVE_STEP_BYTES)
     // Set this first, so that `dropReserve` also removes a partly written preallocation.
@@ -213,7 +211,7 @@ export class Segment {
     if (offset <= this.baseOffset) return this.sizeBytes === 0 ? -1 : 0
     const remembered = this.cursors.find(offset)
     if (remembered >= 0) return remembered < this.sizeBytes ? remembered : -1
-    const scanner = this.#scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
     while (this.advance(scanner)) if (scanner.batch.lastOffset >= offset) return scanner.position
     return -1
   }
@@ -232,7 +230,7 @@ export class Segment {
 
   /** Returns a scanner from `position` that reads large chunks, for long scans. */
   scan(position = 0): BatchScanner {
-    return this.#scannerAt(position, SCAN_CHUNK_BYTES)
+    return this.scannerAt(position, SCAN_CHUNK_BYTES)
   }
 
   /** Borrows the data file for a deferred read. The caller must release it. */
@@ -408,7 +406,7 @@ export class Segment {
     if (this.#isSealed) return this.#sealed.floorWithin(positionMax, offsetMax)
     const known = this.#indexes.floorWithin(positionMax, offsetMax)
     if (known === null) return 0
-    const scanner = this.#scannerAt(known.position, HEADER_BYTES)
+    const scanner = this.scannerAt(known.position, HEADER_BYTES)
     return scanner.next() === 'batch' && scanner.batch.lastOffset === known.lastOffset ? known.position : UNKNOWN
   }
 
@@ -429,7 +427,7 @@ export class Segment {
     this.disk.syncDirectory(this.#context.directory)
   }
 
-  #scannerAt(position: number, chunkBytes: number): BatchScanner {
+  scannerAt(position: number, chunkBytes: number): BatchScanner {
     return new BatchScanner(this.handle, { from: position, until: this.sizeBytes, chunkBytes })
   }
 }

@@ -58,12 +58,8 @@ export class BatchCheck {
     const unknownBits = batch.attributes & ~KNOWN_ATTRIBUTES
     if (unknownBits !== 0) {
       const bits = `0x${(unknownBits & 0xffff).toString(16)}`
-      addFinding(
-        'info',
-        'bad-header',
-        position + ATTRIBUTES_AT,
-        `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
-      )
+      const message = `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
+      addFinding('info', 'bad-header', position + ATTRIBUTES_AT, message)
     }
     const records = this.#decompressed(bytes, batch, position, addFinding)
     if (records === null) return count

@@ -15,7 +15,6 @@ export interface EntryFile {
  * because Kafka preallocates the indexes of an active segment.
  */
 export class EntryReader {
-  readonly path: string
   readonly fileBytes: number
   bytes: Buffer = Buffer.alloc(0)
   /** Byte of the file where the current entry begins. */
@@ -31,7 +30,6 @@ export class EntryReader {
 
   /** Throws DiskError. */
   constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addFinding: AddFinding) {
-    this.path = path
     this.#entryBytes = entryBytes
     this.#addFinding = addFinding
     this.#file = disk.open(path, { readOnly: true })
@@ -49,18 +47,18 @@ export class EntryReader {
     if (bytes === null || (bytes.every(byte => byte === 0) && this.#window.isZeroFrom(this.position)))
       return this.#end()
     if (bytes.length < this.#entryBytes) {
-      this.#addFinding(
-        'damage',
-        'bad-index',
-        this.position,
-        `the last entry has ${bytes.length} of ${this.#entryBytes} bytes`
-      )
+      this.reportMismatch(`the last entry has ${bytes.length} of ${this.#entryBytes} bytes`)
       return this.#end()
     }
     this.bytes = bytes
     this.#next = this.position + this.#entryBytes
     this.count++
     return true
+  }
+
+  /** Reports a wrong entry, by default the current one. */
+  reportMismatch(message: string, position = this.position): void {
+    this.#addFinding('damage', 'bad-index', position, message)
   }
 
   close(): void {

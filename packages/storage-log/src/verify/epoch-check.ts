@@ -1,9 +1,8 @@
 // Compares a partition's leader-epoch checkpoint with the epochs in its batches.
-import type { Disk } from '@streambus/base'
 import { isBlank } from '../epoch-cache.ts'
 import { EPOCH_CHECKPOINT } from '../file-names.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
+import { type AddFinding, reporterFor, type VerifyReport, type VerifyTarget } from './finding.ts'
 import { type CheckpointText, readCheckpointText, readIfExists } from './small-file.ts'
 
 /** Compares a partition's leader epoch checkpoint (KIP-101) with its batches, in offset order. */
@@ -23,26 +22,20 @@ export class EpochsCheck {
   #unsaved: string | null = null
 
   /** Throws DiskError. */
-  constructor(options: {
-    disk: Disk
-    directory: string
-    report: VerifyReport
-    logStartOffset: number
-    isKafka: boolean
-  }) {
-    this.#report = options.report
-    this.#path = `${options.directory}/${EPOCH_CHECKPOINT}`
-    this.#addFinding = reporterFor(options.report, this.#path)
-    const found = readIfExists(options.disk, this.#path, this.#addFinding)
+  constructor({ disk, directory, report }: VerifyTarget, logStartOffset: number, isKafka: boolean) {
+    this.#report = report
+    this.#path = `${directory}/${EPOCH_CHECKPOINT}`
+    this.#addFinding = reporterFor(report, this.#path)
+    const found = readIfExists(disk, this.#path, this.#addFinding)
     const bytes = found === null || isBlank(found) ? null : found
     this.#fileBytes = bytes?.length ?? -1
-    const shape = { numbers: 2, isNamed: false, needsChecksum: !options.isKafka }
+    const shape = { numbers: 2, isNamed: false, needsChecksum: !isKafka }
     const { rows, problem } = bytes === null ? EMPTY_CHECKPOINT : readCheckpointText(bytes, shape)
     if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#starts = rows.map(row => row[1] as number)
     // Kafka trims this file when the log start moves, and checkpoints the log start up to a minute later.
-    this.#logStartOffset = Math.max(options.logStartOffset, options.isKafka ? (this.#starts[0] ?? 0) : 0)
+    this.#logStartOffset = Math.max(logStartOffset, isKafka ? (this.#starts[0] ?? 0) : 0)
     for (let i = 1; i < rows.length; i++) this.#checkIncreasing(i)
   }
 

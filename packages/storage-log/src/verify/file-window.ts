@@ -27,17 +27,17 @@ export class FileWindow {
    * the limit. Throws DiskError.
    */
   view(position: number, bytes: number): Buffer | null {
-    const wanted = Math.min(bytes, this.fileBytes - position)
-    if (wanted <= 0) return this.#window.subarray(0, 0)
+    const length = Math.min(bytes, this.fileBytes - position)
+    if (length <= 0) return this.#window.subarray(0, 0)
     const inWindow = position - this.#start
-    if (inWindow < 0 || inWindow + wanted > this.#bytes) {
-      if (wanted > Math.max(WINDOW_BYTES, this.#bytesMax)) return null
-      if (wanted > this.#window.length) this.#window = Buffer.allocUnsafe(wanted)
+    if (inWindow < 0 || inWindow + length > this.#bytes) {
+      if (length > Math.max(WINDOW_BYTES, this.#bytesMax)) return null
+      if (length > this.#window.length) this.#window = Buffer.allocUnsafe(length)
       this.#start = position
       this.#bytes = this.#file.read(this.#window, position)
     }
     const at = position - this.#start
-    return this.#window.subarray(at, Math.min(at + wanted, this.#bytes))
+    return this.#window.subarray(at, Math.min(at + length, this.#bytes))
   }
 
   /** Whether all bytes from `position` on are zero: what preallocation and power losses leave. Throws DiskError. */

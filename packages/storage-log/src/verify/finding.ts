@@ -1,4 +1,5 @@
 // The types of a `verify-log` report: findings with their severity and code, and the files that were checked.
+import type { Disk } from '@streambus/base'
 /**
  * `damage`: data is corrupt, or files contradict each other. `warning`: an effect of an unclean shutdown, which the
  * next startup repairs. `info`: not a problem.
@@ -58,6 +59,13 @@ export interface VerifyReport {
   file(file: CheckedFile): void
   /** Reports the segment bytes read since the last call. A returned promise is awaited, so that other tasks can run. */
   progress?(bytes: number): Promise<void> | void
+}
+
+/** The directory to verify, and the receiver of the results. */
+export interface VerifyTarget {
+  readonly disk: Disk
+  readonly directory: string
+  readonly report: VerifyReport
 }
 
 export interface VerifyOptions {

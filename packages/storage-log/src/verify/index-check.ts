@@ -2,13 +2,13 @@
 import { readInt64Rounded } from '@streambus/protocol/records'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { EntryReader } from './entry-reader.ts'
-import type { AddFinding } from './finding.ts'
 
 export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
 
 /** Compares an index with the batches of its segment, in offset order. */
 export interface IndexCheck {
+  readonly reader: EntryReader
   /** Checks the index against the next valid batch. Throws DiskError. */
   batch(batch: StoredBatch, position: number): void
   /** Skips the index entries that point into corrupt data before `position`, without reporting them. */
@@ -22,25 +22,23 @@ export interface IndexCheck {
  * writes one entry for several batches that were appended together: then it is the last offset of the last of them.
  */
 export class OffsetIndexCheck implements IndexCheck {
-  readonly #reader: EntryReader
+  readonly reader: EntryReader
   readonly #baseOffset: number
-  readonly #addFinding: AddFinding
   #offset = -1
   #position = -1
   /** The offset of an index entry that no batch has ended with yet, or −1 if none is pending. */
   #pendingOffset = -1
   #pendingEntryAt = 0
 
-  constructor(reader: EntryReader, baseOffset: number, addFinding: AddFinding) {
-    this.#reader = reader
+  constructor(reader: EntryReader, baseOffset: number) {
+    this.reader = reader
     this.#baseOffset = baseOffset
-    this.#addFinding = addFinding
     this.#advance()
   }
 
   batch(batch: StoredBatch, position: number): void {
-    while (!this.#reader.isAtEnd && this.#position <= position) {
-      if (this.#position < position) this.#reportMismatch(`no batch begins at position ${this.#position}`)
+    while (!this.reader.isAtEnd && this.#position <= position) {
+      if (this.#position < position) this.reader.reportMismatch(`no batch begins at position ${this.#position}`)
       else this.#open()
       this.#advance()
     }
@@ -51,43 +49,34 @@ export class OffsetIndexCheck implements IndexCheck {
 
   skipTo(position: number): void {
     this.#pendingOffset = -1
-    while (!this.#reader.isAtEnd && this.#position < position) this.#advance()
+    while (!this.reader.isAtEnd && this.#position < position) this.#advance()
   }
 
   end(): void {
     if (this.#pendingOffset >= 0) this.#reportUnmatchedOffset()
-    if (!this.#reader.isAtEnd) this.#reportMismatch(`position ${this.#position} is beyond the last batch`)
-    while (!this.#reader.isAtEnd) this.#advance()
+    if (!this.reader.isAtEnd) this.reader.reportMismatch(`position ${this.#position} is beyond the last batch`)
+    while (!this.reader.isAtEnd) this.#advance()
   }
 
   #open(): void {
     if (this.#pendingOffset >= 0) this.#reportUnmatchedOffset()
     this.#pendingOffset = this.#offset
-    this.#pendingEntryAt = this.#reader.position
+    this.#pendingEntryAt = this.reader.position
   }
 
   #reportUnmatchedOffset(): void {
-    this.#addFinding(
-      'damage',
-      'bad-index',
-      this.#pendingEntryAt,
-      `no batch there ends in offset ${this.#pendingOffset}`
-    )
+    this.reader.reportMismatch(`no batch there ends in offset ${this.#pendingOffset}`, this.#pendingEntryAt)
     this.#pendingOffset = -1
-  }
-
-  #reportMismatch(message: string): void {
-    this.#addFinding('damage', 'bad-index', this.#reader.position, message)
   }
 
   #advance(): void {
     const lastOffset = this.#offset
     const lastPosition = this.#position
-    if (!this.#reader.next()) return
-    this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(0)
-    this.#position = this.#reader.bytes.readInt32BE(4)
+    if (!this.reader.next()) return
+    this.#offset = this.#baseOffset + this.reader.bytes.readInt32BE(0)
+    this.#position = this.reader.bytes.readInt32BE(4)
     if (this.#offset <= lastOffset || this.#position <= lastPosition)
-      this.#reportMismatch('the entry is not greater than the previous entry')
+      this.reader.reportMismatch('the entry is not greater than the previous entry')
   }
 }
 
@@ -96,56 +85,52 @@ export class OffsetIndexCheck implements IndexCheck {
  * has a later one.
  */
 export class TimeIndexCheck implements IndexCheck {
-  readonly #reader: EntryReader
+  readonly reader: EntryReader
   readonly #baseOffset: number
-  readonly #addFinding: AddFinding
   #timestamp = -1
   #offset = -1
   #maxTimestamp = -1
 
-  constructor(reader: EntryReader, baseOffset: number, addFinding: AddFinding) {
-    this.#reader = reader
+  constructor(reader: EntryReader, baseOffset: number) {
+    this.reader = reader
     this.#baseOffset = baseOffset
-    this.#addFinding = addFinding
     this.#advance()
   }
 
   batch(batch: StoredBatch): void {
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
-    while (!this.#reader.isAtEnd && this.#offset <= batch.lastOffset) {
-      if (this.#offset < batch.baseOffset) this.#reportMismatch(`no batch has offset ${this.#offset}`)
+    while (!this.reader.isAtEnd && this.#offset <= batch.lastOffset) {
+      if (this.#offset < batch.baseOffset) this.reader.reportMismatch(`no batch has offset ${this.#offset}`)
       else if (this.#timestamp !== batch.maxTimestamp) {
-        this.#reportMismatch(
+        this.reader.reportMismatch(
           `timestamp ${this.#timestamp}, the batch with offset ${this.#offset} has ${batch.maxTimestamp}`
         )
       } else if (this.#timestamp < this.#maxTimestamp) {
-        this.#reportMismatch(`a batch before offset ${this.#offset} has the later timestamp ${this.#maxTimestamp}`)
+        this.reader.reportMismatch(
+          `a batch before offset ${this.#offset} has the later timestamp ${this.#maxTimestamp}`
+        )
       }
       this.#advance()
     }
   }
 
   skipTo(_position: number, offset: number): void {
-    while (!this.#reader.isAtEnd && this.#offset < offset) this.#advance()
+    while (!this.reader.isAtEnd && this.#offset < offset) this.#advance()
   }
 
   end(): void {
-    if (!this.#reader.isAtEnd) this.#reportMismatch(`offset ${this.#offset} is beyond the last batch`)
-    while (!this.#reader.isAtEnd) this.#advance()
-  }
-
-  #reportMismatch(message: string): void {
-    this.#addFinding('damage', 'bad-index', this.#reader.position, message)
+    if (!this.reader.isAtEnd) this.reader.reportMismatch(`offset ${this.#offset} is beyond the last batch`)
+    while (!this.reader.isAtEnd) this.#advance()
   }
 
   #advance(): void {
     const lastTimestamp = this.#timestamp
     const lastOffset = this.#offset
-    if (!this.#reader.next()) return
-    this.#timestamp = readInt64Rounded(this.#reader.bytes, 0)
-    this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(8)
+    if (!this.reader.next()) return
+    this.#timestamp = readInt64Rounded(this.reader.bytes, 0)
+    this.#offset = this.#baseOffset + this.reader.bytes.readInt32BE(8)
     const isIncreasing = this.#timestamp > lastTimestamp && this.#offset > lastOffset
-    if (!isIncreasing && this.#reader.count > 1)
-      this.#reportMismatch('the entry is not greater than the previous entry')
+    if (!isIncreasing && this.reader.count > 1)
+      this.reader.reportMismatch('the entry is not greater than the previous entry')
   }
 }

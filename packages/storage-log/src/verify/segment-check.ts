@@ -50,25 +50,17 @@ export async function checkSegment(job: SegmentJob, scan: LogScanState): Promise
   const file = job.disk.open(path, { readOnly: true })
   const indexes = new SegmentIndexesCheck(job)
   try {
-    await new SegmentCheck(job, { scan, file, path, indexes }).run()
+    await new SegmentCheck(job, scan, file, indexes).run()
   } finally {
     indexes.close()
     file.close()
   }
 }
 
-interface SegmentParts {
-  readonly scan: LogScanState
-  readonly file: DiskFile
-  readonly path: string
-  readonly indexes: SegmentIndexesCheck
-}
-
 class SegmentCheck {
   readonly #job: SegmentJob
   readonly #scan: LogScanState
   readonly #file: DiskFile
-  readonly #path: string
   readonly #indexes: SegmentIndexesCheck
   readonly #window: FileWindow
   readonly #batchCheck: BatchCheck
@@ -87,13 +79,12 @@ class SegmentCheck {
   /** Whether the scan has reached a torn or zero-filled tail. */
   #isEnded = false
 
-  constructor(job: SegmentJob, { scan, file, path, indexes }: SegmentParts) {
+  constructor(job: SegmentJob, scan: LogScanState, file: DiskFile, indexes: SegmentIndexesCheck) {
     this.#job = job
     this.#scan = scan
     this.#file = file
-    this.#path = path
     this.#indexes = indexes
-    this.#addFinding = reporterFor(job.report, path)
+    this.#addFinding = reporterFor(job.report, file.path)
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
     this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
@@ -121,12 +112,8 @@ class SegmentCheck {
     const { baseOffset } = this.#job
     const { endOffset } = this.#scan
     if (endOffset > baseOffset) {
-      this.#addFinding(
-        'damage',
-        'offset-order',
-        -1,
-        `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
-      )
+      const message = `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
+      this.#addFinding('damage', 'offset-order', -1, message)
     } else if (endOffset >= 0 && endOffset < baseOffset) {
       this.#gap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
     }
@@ -184,20 +171,12 @@ class SegmentCheck {
       this.#gap(gap, this.#gapSeverity(endOffset))
     }
     if (lastOffset - this.#job.baseOffset > RELATIVE_OFFSET_MAX) {
-      this.#addFinding(
-        'damage',
-        'offset-order',
-        position,
-        `offset ${lastOffset} is too far from the file's name for an index`
-      )
+      const message = `offset ${lastOffset} is too far from the file's name for an index`
+      this.#addFinding('damage', 'offset-order', position, message)
     }
     if (leaderEpoch < this.#scan.leaderEpoch) {
-      this.#addFinding(
-        'damage',
-        'epoch-order',
-        position + 12,
-        `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}`
-      )
+      const message = `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}`
+      this.#addFinding('damage', 'epoch-order', position + 12, message)
     }
     this.#scan.isAfterCorruption = false
   }
@@ -305,7 +284,7 @@ class SegmentCheck {
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
   #reportUnreadable(code: FindingCode, position: number, message: string, end: number): void {
     const nextOffset = this.#readableFrom(end)
-    this.#job.report.finding({ severity: 'damage', code, path: this.#path, position, message, nextOffset })
+    this.#job.report.finding({ severity: 'damage', code, path: this.#file.path, position, message, nextOffset })
   }
 
   #readableFrom(position: number): number | null {
@@ -404,7 +383,7 @@ class SegmentCheck {
     this.#scan.records += this.#records
     this.#scan.bytes += this.#fileBytes
     const counts = { batches: this.#batches, records: this.#records }
-    report.file({ path: this.#path, kind: 'log', bytes: this.#fileBytes, counts })
+    report.file({ path: this.#file.path, kind: 'log', bytes: this.#fileBytes, counts })
   }
 
   #readFooter(): LogScanState['sealed'] {

@@ -1,17 +1,20 @@
 // Checks all indexes of a segment, and decides which problems are corruption and which are only warnings.
-import type { Disk } from '@streambus/base'
 import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { EntryReader } from './entry-reader.ts'
-import type { AddFinding, CheckedFile, VerifyOptions, VerifyReport } from './finding.ts'
-import { OFFSET_ENTRY_BYTES, OffsetIndexCheck, TIME_ENTRY_BYTES, TimeIndexCheck } from './index-check.ts'
+import { type AddFinding, type CheckedFile, reporterFor, type VerifyOptions, type VerifyTarget } from './finding.ts'
+import {
+  type IndexCheck,
+  OFFSET_ENTRY_BYTES,
+  OffsetIndexCheck,
+  TIME_ENTRY_BYTES,
+  TimeIndexCheck
+} from './index-check.ts'
 import type { ProducerReplay } from './snapshot-check.ts'
 import { TransactionIndexCheck } from './transaction-check.ts'
 
-export interface IndexesJob {
-  readonly disk: Disk
-  readonly directory: string
+export interface IndexesJob extends VerifyTarget {
   readonly baseOffset: number
   /** The next segment's base offset, or −1 for the last segment. */
   readonly nextBaseOffset: number
@@ -19,7 +22,6 @@ export interface IndexesJob {
   readonly recoveryPoint: number
   /** Whether the log directory was shut down cleanly, so that no write can be incomplete. */
   readonly isClean: boolean
-  readonly report: VerifyReport
   readonly options: VerifyOptions
   readonly replay: ProducerReplay
 }
@@ -31,8 +33,8 @@ export interface IndexesJob {
 export class SegmentIndexesCheck {
   readonly #job: IndexesJob
   readonly #isFlushed: boolean
-  readonly #offsets: { readonly reader: EntryReader; readonly check: OffsetIndexCheck } | null
-  readonly #times: { readonly reader: EntryReader; readonly check: TimeIndexCheck } | null
+  readonly #offsets: IndexCheck | null
+  readonly #times: IndexCheck | null
   readonly #transactions: TransactionIndexCheck | null
 
   /** Throws DiskError. */
@@ -42,11 +44,11 @@ export class SegmentIndexesCheck {
     this.#isFlushed = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
     this.#offsets = this.#open('index', (path, addFinding) => {
       const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addFinding)
-      return { reader, check: new OffsetIndexCheck(reader, baseOffset, addFinding) }
+      return new OffsetIndexCheck(reader, baseOffset)
     })
     this.#times = this.#open('timeindex', (path, addFinding) => {
       const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addFinding)
-      return { reader, check: new TimeIndexCheck(reader, baseOffset, addFinding) }
+      return new TimeIndexCheck(reader, baseOffset)
     })
     const { knownFrom } = job.replay
     this.#transactions = this.#open(
@@ -57,33 +59,27 @@ export class SegmentIndexesCheck {
   }
 
   batch(batch: StoredBatch, position: number): void {
-    this.#offsets?.check.batch(batch, position)
-    this.#times?.check.batch(batch)
+    this.#offsets?.batch(batch, position)
+    this.#times?.batch(batch, position)
   }
 
   aborted(found: AbortedTransaction, isExact: boolean): void {
     this.#transactions?.aborted(found, isExact)
     if (this.#transactions === null && isExact && this.#isFlushed) {
       const message = `missing; a transaction was aborted at offset ${found.lastOffset}, which Apache Kafka would miss`
-      this.#job.report.finding({
-        severity: 'warning',
-        code: 'missing-index',
-        path: this.#path('txnindex'),
-        position: -1,
-        message
-      })
+      reporterFor(this.#job.report, this.#path('txnindex'))('warning', 'missing-index', -1, message)
     }
   }
 
   skipTo(position: number, offset: number): void {
-    this.#offsets?.check.skipTo(position)
-    this.#times?.check.skipTo(position, offset)
+    this.#offsets?.skipTo(position, offset)
+    this.#times?.skipTo(position, offset)
   }
 
   end(segment: { endOffset: number; maxTimestampMs: number; isExact: boolean; hasBatches: boolean }): void {
     const { nextBaseOffset } = this.#job
-    this.#offsets?.check.end()
-    this.#times?.check.end()
+    this.#offsets?.end()
+    this.#times?.end()
     this.#transactions?.end({ ...segment, nextBaseOffset })
     if (this.#offsets !== null)
       this.#report('index', this.#offsets.reader.fileBytes, { entries: this.#offsets.reader.count })
@@ -92,14 +88,16 @@ export class SegmentIndexesCheck {
       this.#report('timeindex', this.#times.reader.fileBytes, { entries: this.#times.reader.count })
     else if (segment.hasBatches) this.#reportMissing('timeindex')
     if (this.#transactions !== null) {
-      this.#report('txnindex', this.#transactions.fileBytes, { abortedTransactions: this.#transactions.count })
+      this.#report('txnindex', this.#transactions.reader.fileBytes, {
+        abortedTransactions: this.#transactions.reader.count
+      })
     }
   }
 
   close(): void {
     this.#offsets?.reader.close()
     this.#times?.reader.close()
-    this.#transactions?.close()
+    this.#transactions?.reader.close()
   }
 
   #report(kind: LogFileKind, bytes: number, counts: CheckedFile['counts']): void {

@@ -1,5 +1,5 @@
 // Reads small files such as checkpoints for `verify-log`, up to the first corruption.
-import { type Disk, DiskError, readWhole } from '@streambus/base'
+import { type Disk, DiskError, readWhole, withFile } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checkpoints.ts'
 import type { AddFinding } from './finding.ts'
 
@@ -8,20 +8,10 @@ const BYTES_MAX = 256 * 1024 * 1024
 
 /** Reads a whole file. If it exceeds the limit, reports a finding and returns null. Throws DiskError. */
 export function readLimited(disk: Disk, path: string, addFinding: AddFinding): Buffer | null {
-  const file = disk.open(path, { readOnly: true })
-  let fileBytes: number
-  try {
-    fileBytes = file.sizeBytes()
-  } finally {
-    file.close()
-  }
+  const fileBytes = withFile(disk, path, { readOnly: true }, file => file.sizeBytes())
   if (fileBytes <= BYTES_MAX) return readWhole(disk, path)
-  addFinding(
-    'damage',
-    'unreadable',
-    -1,
-    `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`
-  )
+  const message = `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`
+  addFinding('damage', 'unreadable', -1, message)
   return null
 }
 

@@ -1,13 +1,12 @@
 // Checks that producer snapshots are intact and agree with the batches of the log.
-import { crc32c, type Disk, DiskError } from '@streambus/base'
-import { HEADER_BYTES } from '@streambus/protocol/records'
+import { crc32c, DiskError } from '@streambus/base'
 import { logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
-import { readMarker } from '../producer/producer-replay.ts'
+import { markerIn } from '../producer/producer-replay.ts'
 import { decodeSnapshot } from '../producer/producer-snapshot.ts'
 import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
+import { type AddFinding, reporterFor, type VerifyTarget } from './finding.ts'
 import { readLimited } from './small-file.ts'
 
 const VERSION = 1
@@ -36,18 +35,14 @@ export function snapshotProblem(bytes: Buffer): { at: number; message: string } 
 
 /** Checks that each producer snapshot of a partition is valid and matches a replay of the batches before it. */
 export class SnapshotsCheck {
-  readonly #disk: Disk
-  readonly #directory: string
-  readonly #report: VerifyReport
+  readonly #target: VerifyTarget
   /** The offsets of the snapshots, ascending. */
   readonly #offsets: readonly number[]
   #next = 0
 
-  constructor(options: { disk: Disk; directory: string; report: VerifyReport; offsets: readonly number[] }) {
-    this.#disk = options.disk
-    this.#directory = options.directory
-    this.#report = options.report
-    this.#offsets = options.offsets
+  constructor(target: VerifyTarget, offsets: readonly number[]) {
+    this.#target = target
+    this.#offsets = offsets
   }
 
   /** Checks the snapshots up to `offset`. All batches below it must have been replayed. */
@@ -70,15 +65,15 @@ export class SnapshotsCheck {
   }
 
   #check(at: number, replay: ProducerReplay | null): AddFinding {
-    const path = `${this.#directory}/${logFileName(at, 'snapshot')}`
-    const addFinding = reporterFor(this.#report, path)
+    const path = `${this.#target.directory}/${logFileName(at, 'snapshot')}`
+    const addFinding = reporterFor(this.#target.report, path)
     const bytes = this.#read(path, addFinding)
     if (bytes === null) return addFinding
     const problem = snapshotProblem(bytes)
     if (problem !== null) addFinding('damage', 'bad-snapshot', problem.at, problem.message)
     else if (replay !== null) this.#compare(bytes, at, replay, addFinding)
     const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
-    this.#report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
+    this.#target.report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
     return addFinding
   }
 
@@ -93,7 +88,7 @@ export class SnapshotsCheck {
 
   #read(path: string, addFinding: AddFinding): Buffer | null {
     try {
-      return readLimited(this.#disk, path, addFinding)
+      return readLimited(this.#target.disk, path, addFinding)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
       addFinding('info', 'unreadable', -1, 'it was deleted during verification')
@@ -131,10 +126,8 @@ export class ProducerReplay {
       if (this.#state.size > this.#producersMax) this.#discardState()
       return null
     }
-    const marker = readMarker(bytes, HEADER_BYTES)
-    if (marker === null) return null
-    const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
-    return this.#state.applyMarker({ producerId, producerEpoch, timestampMs, ...marker }, batch.lastOffset, 0)
+    const marker = markerIn(bytes, 0, batch)
+    return marker === null ? null : this.#state.applyMarker(marker, batch.lastOffset, 0)
   }
 
   /** Marks the state as inexact, because batches are missing. */

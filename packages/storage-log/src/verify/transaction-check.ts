@@ -1,5 +1,5 @@
 // Compares a segment's `.txnindex` file with the abort markers in its batches.
-import { crc32c, type Disk } from '@streambus/base'
+import { crc32c, type Disk, withFile } from '@streambus/base'
 import { readInt64Rounded } from '@streambus/protocol/records'
 import type { AbortedTransaction, IndexFooter } from '../lookup/transaction-index.ts'
 import { EntryReader } from './entry-reader.ts'
@@ -19,8 +19,7 @@ export interface TransactionSeal extends IndexFooter {
  * Reads the footer (seal) that StreamBus appends to `.txnindex`. Null if absent, as in Kafka's files. Throws DiskError.
  */
 export function readTransactionSeal(disk: Disk, path: string): TransactionSeal | null {
-  const file = disk.open(path, { readOnly: true })
-  try {
+  return withFile(disk, path, { readOnly: true }, file => {
     const fileBytes = file.sizeBytes()
     if (fileBytes % TRANSACTION_ENTRY_BYTES !== TRANSACTION_SEAL_BYTES) return null
     const footer = Buffer.alloc(TRANSACTION_SEAL_BYTES)
@@ -39,9 +38,7 @@ export function readTransactionSeal(disk: Disk, path: string): TransactionSeal |
       crc: footer.readUInt32BE(28),
       computedCrc: crc
     }
-  } finally {
-    file.close()
-  }
+  })
 }
 
 export interface TransactionCheckOptions {
@@ -57,7 +54,7 @@ export interface TransactionCheckOptions {
 /** Compares the transaction index of a segment with the abort markers in it, as a replay of the log finds them. */
 export class TransactionIndexCheck {
   readonly #options: TransactionCheckOptions
-  readonly #reader: EntryReader
+  readonly reader: EntryReader
   readonly #footer: TransactionSeal | null
   #lastMarker = -1
 
@@ -67,33 +64,20 @@ export class TransactionIndexCheck {
     this.#options = options
     this.#footer = readTransactionSeal(disk, path)
     const footerBytes = this.#footer === null ? 0 : TRANSACTION_SEAL_BYTES
-    this.#reader = new EntryReader(disk, { path, entryBytes: TRANSACTION_ENTRY_BYTES, footerBytes }, addFinding)
+    this.reader = new EntryReader(disk, { path, entryBytes: TRANSACTION_ENTRY_BYTES, footerBytes }, addFinding)
     if (this.#footer !== null && this.#footer.crc !== this.#footer.computedCrc) {
       const { crc, computedCrc } = this.#footer
-      addFinding(
-        'damage',
-        'bad-index',
-        this.#reader.fileBytes - 4,
-        `CRC is ${crc}, but the computed CRC is ${computedCrc}`
-      )
+      this.reader.reportMismatch(`CRC is ${crc}, but the computed CRC is ${computedCrc}`, this.reader.fileBytes - 4)
     }
     this.#advance()
-  }
-
-  get fileBytes(): number {
-    return this.#reader.fileBytes
-  }
-
-  get count(): number {
-    return this.#reader.count
   }
 
   /**
    * Checks the index for an aborted transaction that the replay found. `isExact` means that the replay missed no batch.
    */
   aborted(found: AbortedTransaction, isExact: boolean): void {
-    while (!this.#reader.isAtEnd && this.#markerOffset < found.lastOffset) this.#skipUnmatchedEntry(isExact)
-    if (this.#reader.isAtEnd || this.#markerOffset > found.lastOffset) {
+    while (!this.reader.isAtEnd && this.#markerOffset < found.lastOffset) this.#skipUnmatchedEntry(isExact)
+    if (this.reader.isAtEnd || this.#markerOffset > found.lastOffset) {
       const isSealed = this.#footer === null || found.lastOffset < this.#footer.endOffset
       if (isExact && isSealed) this.#missing(found)
       return
@@ -104,16 +88,12 @@ export class TransactionIndexCheck {
 
   /** Called after the segment's last batch, to check the remaining entries and the footer. */
   end(segment: { endOffset: number; maxTimestampMs: number; nextBaseOffset: number; isExact: boolean }): void {
-    while (!this.#reader.isAtEnd) this.#skipUnmatchedEntry(segment.isExact)
+    while (!this.reader.isAtEnd) this.#skipUnmatchedEntry(segment.isExact)
     if (this.#footer !== null) this.#checkFooter(this.#footer, segment)
   }
 
-  close(): void {
-    this.#reader.close()
-  }
-
   get #markerOffset(): number {
-    return readInt64Rounded(this.#reader.bytes, 18)
+    return readInt64Rounded(this.reader.bytes, 18)
   }
 
   #checkFooter(
@@ -121,16 +101,12 @@ export class TransactionIndexCheck {
     segment: { endOffset: number; maxTimestampMs: number; nextBaseOffset: number }
   ): void {
     const { isFlushed, addFinding } = this.#options
-    const at = this.#reader.fileBytes - TRANSACTION_SEAL_BYTES
+    const at = this.reader.fileBytes - TRANSACTION_SEAL_BYTES
     const endMax = Math.max(segment.endOffset, segment.nextBaseOffset)
     if (footer.endOffset > endMax) {
       const code = isFlushed ? 'lost-records' : 'bad-index'
-      addFinding(
-        'damage',
-        code,
-        at,
-        `it was written when the log ended at offset ${footer.endOffset}; the batches end at ${endMax}`
-      )
+      const message = `it was written when the log ended at offset ${footer.endOffset}; the batches end at ${endMax}`
+      addFinding('damage', code, at, message)
     } else if (footer.endOffset >= segment.endOffset && footer.maxTimestampMs !== segment.maxTimestampMs) {
       const message = `maximum timestamp ${footer.maxTimestampMs}, but the batches have ${segment.maxTimestampMs}`
       addFinding('damage', 'bad-index', at + 8, message)
@@ -138,7 +114,7 @@ export class TransactionIndexCheck {
   }
 
   #compare(found: AbortedTransaction): void {
-    const { bytes, position } = this.#reader
+    const { bytes } = this.reader
     const producerId = readInt64Rounded(bytes, 2)
     const firstOffset = readInt64Rounded(bytes, 10)
     const lastStableOffset = readInt64Rounded(bytes, 26)
@@ -149,33 +125,28 @@ export class TransactionIndexCheck {
     if (producerId === found.producerId && isFirstRight && isStableRight) return
     const entry = `producer ${producerId}, offsets ${firstOffset} … ${found.lastOffset}, last stable ${lastStableOffset}`
     const batches = `producer ${found.producerId}, ${found.firstOffset} …, last stable ${found.lastStableOffset}`
-    this.#reportMismatch(position, `the entry has ${entry}, but the batches have ${batches}`)
+    this.reader.reportMismatch(`the entry has ${entry}, but the batches have ${batches}`)
   }
 
   #missing(found: AbortedTransaction): void {
     const message = `the transaction of producer ${found.producerId} that was aborted at offset ${found.lastOffset} is missing`
-    this.#reportMismatch(this.#reader.position, message)
+    this.reader.reportMismatch(message)
   }
 
   #skipUnmatchedEntry(isExact: boolean): void {
-    const firstOffset = readInt64Rounded(this.#reader.bytes, 10)
+    const firstOffset = readInt64Rounded(this.reader.bytes, 10)
     if (isExact && firstOffset >= this.#options.knownFrom) {
-      this.#reportMismatch(this.#reader.position, `no transaction was aborted at offset ${this.#markerOffset}`)
+      this.reader.reportMismatch(`no transaction was aborted at offset ${this.#markerOffset}`)
     }
     this.#advance()
   }
 
-  #reportMismatch(position: number, message: string): void {
-    this.#options.addFinding('damage', 'bad-index', position, message)
-  }
-
   #advance(): void {
-    if (!this.#reader.next()) return
-    const version = this.#reader.bytes.readInt16BE(0)
-    if (version !== 0) this.#reportMismatch(this.#reader.position, `version ${version}, only 0 can be read`)
+    if (!this.reader.next()) return
+    const version = this.reader.bytes.readInt16BE(0)
+    if (version !== 0) this.reader.reportMismatch(`version ${version}, only 0 can be read`)
     const marker = this.#markerOffset
-    if (marker <= this.#lastMarker)
-      this.#reportMismatch(this.#reader.position, 'the entry is not greater than the previous entry')
+    if (marker <= this.#lastMarker) this.reader.reportMismatch('the entry is not greater than the previous entry')
     this.#lastMarker = marker
   }
 }

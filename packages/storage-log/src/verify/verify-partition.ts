@@ -6,7 +6,7 @@ import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
 import { type FindingCode, reporterFor, type Severity, type VerifyOptions, type VerifyReport } from './finding.ts'
-import { checkSegment, isFileMissing, type LogScanState } from './segment-check.ts'
+import { checkSegment, isFileMissing, type LogScanState, type SegmentJob } from './segment-check.ts'
 import { readCheckpointText, readLimited } from './small-file.ts'
 import { ProducerReplay, SnapshotsCheck } from './snapshot-check.ts'
 
@@ -70,9 +70,10 @@ class PartitionCheck {
   async run(): Promise<PartitionFacts> {
     this.#list()
     this.#logStartOffset = this.#readLogStart() ?? this.#context.logStarts.get(this.#name) ?? 0
-    const epochs = this.#guarded(this.#options.directory, () => this.#openEpochs())
-    const { disk, directory, report } = this.#options
-    const snapshots = new SnapshotsCheck({ disk, directory, report, offsets: this.#snapshotOffsets })
+    const { directory } = this.#options
+    const isKafka = this.#context.isKafka === true
+    const epochs = this.#guarded(directory, () => new EpochsCheck(this.#options, this.#logStartOffset, isKafka))
+    const snapshots = new SnapshotsCheck(this.#options, this.#snapshotOffsets)
     await this.#checkSegments(epochs, snapshots)
     const endOffset = Math.max(0, this.#scan.endOffset)
     if (this.#segments.length > 0) this.#checkEnd(endOffset)
@@ -145,12 +146,6 @@ class PartitionCheck {
     return problem === null && offset >= 0 ? offset : null
   }
 
-  #openEpochs(): EpochsCheck {
-    const { disk, directory, report } = this.#options
-    const isKafka = this.#context.isKafka === true
-    return new EpochsCheck({ disk, directory, report, logStartOffset: this.#logStartOffset, isKafka })
-  }
-
   async #checkSegments(epochs: EpochsCheck | null, snapshots: SnapshotsCheck): Promise<void> {
     const { producersMax = PRODUCERS_MAX } = this.#options
     const replay = new ProducerReplay({ baseOffset: this.#segments[0] ?? 0, producersMax })
@@ -164,10 +159,7 @@ class PartitionCheck {
     snapshots.reach(Math.max(0, this.#scan.endOffset), replay)
   }
 
-  async #checkSegment(
-    i: number,
-    checks: { epochs: EpochsCheck | null; snapshots: SnapshotsCheck; replay: ProducerReplay }
-  ): Promise<void> {
+  async #checkSegment(i: number, checks: Pick<SegmentJob, 'epochs' | 'snapshots' | 'replay'>): Promise<void> {
     const { disk, directory, report } = this.#options
     const baseOffset = this.#segments[i] as number
     const job = {
