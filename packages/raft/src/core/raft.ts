@@ -82,7 +82,7 @@ export class Raft {
   #leader: Leader | null = null
   #appliedIndex: number
   /** Bytes of retained entries, including those that the snapshot covers. */
-  #keptBytes = 0
+  #retainedBytes = 0
   #reads: ReadState[] = []
   #wantedSnapshot: Ready['wantedSnapshot'] = null
 
@@ -151,7 +151,7 @@ export class Raft {
 
   /** Bytes of log entries after the snapshot. */
   get bytesSinceSnapshot(): number {
-    return this.#state.log.sizeBytes - this.#keptBytes
+    return this.#state.log.sizeBytes - this.#retainedBytes
   }
 
   /** Whether this node has lost durable entries. It does not vote until a leader has resent them. */
@@ -265,8 +265,8 @@ export class Raft {
     this.#state.snapshot = snapshot
     const { log } = this.#state
     log.compactTo(snapshot.index - keepEntries)
-    this.#keptBytes = 0
-    for (const entry of log.slice(log.firstIndex, snapshot.index + 1)) this.#keptBytes += entryBytes(entry)
+    this.#retainedBytes = 0
+    for (const entry of log.slice(log.firstIndex, snapshot.index + 1)) this.#retainedBytes += entryBytes(entry)
   }
 
   /**
@@ -281,7 +281,7 @@ export class Raft {
       return false
     }
     log.restartAt(snapshot)
-    this.#keptBytes = 0
+    this.#retainedBytes = 0
     durability.restartAt(snapshot)
     this.#state.snapshot = snapshot
     this.#state.commitTo(snapshot.index)

@@ -1,6 +1,6 @@
 // A node's disk storage: vote, log and snapshots, and their recovery at startup.
 import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streambus/base'
-import { AppendError, type IndexFiles, isResourceExhausted, type LogProbe } from '@streambus/storage-log'
+import { AppendError, isResourceExhausted, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
 import { EMPTY_MEMBERSHIP, isVoter, membershipIn } from '../core/membership.ts'
@@ -107,11 +107,11 @@ export class DiskStorage implements RaftStorage {
     const { latest, isCorrupt: isSnapshotCorrupt } = await snapshots.open()
     const found = voteFile.tryRead()
     // Without a vote file, only a single voter may start. Any other node could vote twice in a term.
-    const unknown = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
-    const vote = found === null || found instanceof VoteUnreadable ? unknown : found
+    const blankVote = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
+    const vote = found === null || found instanceof VoteUnreadable ? blankVote : found
     const hasRunBefore = found === vote || isSnapshotCorrupt
-    const known = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotCorrupt, hasRunBefore, copy }
-    const opened = new LogRecovery(options, known).open()
+    const input = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotCorrupt, hasRunBefore, copy }
+    const opened = new LogRecovery(options, input).open()
     try {
       const isEmpty = found === null && latest === null && !isSnapshotCorrupt
       const isNew = isEmpty && opened.entries.every(({ term }) => term === BOOTSTRAP_TERM)
@@ -149,8 +149,8 @@ export class DiskStorage implements RaftStorage {
   }
 
   /** The statistics of the entry log, for monitoring. */
-  get log(): { readonly sizeBytes: number; readonly indexFiles: IndexFiles; syncRunningMs(nowMs: number): number } {
-    return this.#log
+  get log(): EntryLog['stats'] {
+    return this.#log.stats
   }
 
   async close(): Promise<void> {
@@ -277,15 +277,15 @@ export class DiskStorage implements RaftStorage {
    * vote requests, and its term is that of its last entry. The file is written before a second voter is added.
    */
   #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
-    const known = this.#vote
+    const current = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
     // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
     const isStillSoleVoter =
-      membership === undefined ? known.isAlone : known.recoverTo === null && isSoleVoter(known.id, membership)
-    const next = { ...known, ...vote, isAlone: isStillSoleVoter }
-    this.#isTermInLog &&= isStillSoleVoter && next.vote === known.id
+      membership === undefined ? current.isAlone : current.recoverTo === null && isSoleVoter(current.id, membership)
+    const next = { ...current, ...vote, isAlone: isStillSoleVoter }
+    this.#isTermInLog &&= isStillSoleVoter && next.vote === current.id
     if (this.#isTermInLog) this.#vote = next
-    else if (vote !== null || isStillSoleVoter !== known.isAlone) this.#saveVote(next)
+    else if (vote !== null || isStillSoleVoter !== current.isAlone) this.#saveVote(next)
     if (!isStillSoleVoter) this.#copy.remove()
   }
 

@@ -1,12 +1,12 @@
 // Stores the Raft log in a storage-log `Log`, and distinguishes lost entries from a torn last write.
-import { assert, type Clock, type Disk, type DiskError, microtask, readWhole } from '@streambus/base'
+import { assert, type Disk, microtask, readWhole } from '@streambus/base'
 import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
-  type IndexFiles,
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
   LogCorrupt,
+  type LogOptions,
   type LogProbe,
   SILENT_LOG_PROBE,
   type TornTail
@@ -30,12 +30,7 @@ const CONFIG: LogConfig = {
   retentionBytes: -1
 }
 
-export interface EntryLogOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly directory: string
-  readonly onFatal: (error: DiskError) => void
-  readonly makeRoom?: () => boolean
+export interface EntryLogOptions extends Pick<LogOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'makeRoom'> {
   readonly probe?: LogProbe
   /** The first index, if the log has to be created. */
   readonly beginsAt: number
@@ -133,17 +128,9 @@ export class EntryLog {
     return this.#log.logEndOffset - 1
   }
 
-  get sizeBytes(): number {
-    return this.#log.sizeBytes
-  }
-
-  get indexFiles(): IndexFiles {
-    return this.#log.indexFiles
-  }
-
-  /** How long the fsync in flight has taken so far; 0 when none is. */
-  syncRunningMs(nowMonotonicMs: number): number {
-    return this.#log.syncRunningMs(nowMonotonicMs)
+  /** The statistics of the underlying log, for monitoring. */
+  get stats(): Pick<Log, 'sizeBytes' | 'indexFiles' | 'syncRunningMs'> {
+    return this.#log
   }
 
   /** Entries from `index` on, with their checksums verified. Throws LogCorrupt, DiskError. */

@@ -1,6 +1,5 @@
 // Stores snapshots as plain files, when the `level` database is not wanted or cannot be installed.
-import type { Disk, DiskError, DiskFile } from '@streambus/base'
-import { makeDurableDirectory, readWhole } from '@streambus/base'
+import { type Disk, makeDurableDirectory, readWhole, synced } from '@streambus/base'
 import type { SnapshotDatabase } from './snapshot-store.ts'
 
 const TEMPORARY = '.tmp'
@@ -70,10 +69,4 @@ export class FileDatabase implements SnapshotDatabase {
     }
     this.#disk.rename(temporary, path)
   }
-}
-
-function synced(file: DiskFile): Promise<void> {
-  return new Promise((resolve, reject) => {
-    file.sync((error: DiskError | null) => (error === null ? resolve() : reject(error)))
-  })
 }

@@ -1,5 +1,5 @@
 // A second copy of a single voter's log, because no other node could restore lost entries.
-import { type Clock, type Disk, DiskError, type DiskFile, parentOf, readWhole } from '@streambus/base'
+import { type Clock, type Disk, DiskError, type DiskFile, parentOf, readWhole, withFile } from '@streambus/base'
 import type { Entry, Position } from '../core/entry.ts'
 import { type BatchPosition, EntryBatches } from './entry-batches.ts'
 
@@ -45,8 +45,8 @@ export class LogCopy {
   /** Returns the consecutive entries from `fromIndex` up to the first unreadable one. Throws DiskError. */
   read(fromIndex = 0): Entry[] {
     const bytes = this.#bytes()
-    const wanted = [...this.#validBatches(bytes)].filter(({ index }) => index >= fromIndex)
-    return wanted.map(batch => this.#batches.entryOf(bytes, batch))
+    const batches = [...this.#validBatches(bytes)].filter(({ index }) => index >= fromIndex)
+    return batches.map(batch => this.#batches.entryOf(bytes, batch))
   }
 
   /** Starts mirroring the log. Rewrites the copy unless it covers `entries` and ends with the last of them. */
@@ -72,13 +72,10 @@ export class LogCopy {
     this.close()
     this.#attempt(() => {
       const batches = entries.map(entry => this.#batches.encode(entry))
-      const file = this.#disk.open(this.#temporary, { create: true })
-      try {
+      withFile(this.#disk, this.#temporary, { create: true }, file => {
         file.truncate(0)
         if (batches.length > 0) file.write(batches, 0)
-      } finally {
-        file.close()
-      }
+      })
       this.#disk.rename(this.#temporary, this.#path)
       this.#file = this.#disk.open(this.#path)
       this.#sizeBytes = batches.reduce((sum, { length }) => sum + length, 0)

@@ -1,5 +1,5 @@
 // Reconciles the log with the latest snapshot at startup. Unreadable files are quarantined, never deleted.
-import { type Clock, type Disk, readWhole } from '@streambus/base'
+import { readWhole } from '@streambus/base'
 import { findLastBatch, LogCorrupt, parseLogFileName } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
 import { EMPTY_MEMBERSHIP } from '../core/membership.ts'
@@ -45,9 +45,9 @@ export class LogRecovery {
   readonly #input: RecoveryInput
   readonly #directory: string
 
-  constructor(options: LogRecoveryOptions, known: RecoveryInput) {
+  constructor(options: LogRecoveryOptions, input: RecoveryInput) {
     this.#options = options
-    this.#input = known
+    this.#input = input
     this.#directory = `${options.directory}/log`
   }
 
@@ -147,16 +147,16 @@ export class LogRecovery {
   #restore(error: LogCorrupt): OpenedLog {
     const { disk, clock, onDamage } = this.#options
     const directory = this.#directory
-    const { snapshot: known, copy } = this.#input
-    const fromIndex = known === null ? null : known.index + 1
+    const { snapshot: latestSnapshot, copy } = this.#input
+    const fromIndex = latestSnapshot === null ? null : latestSnapshot.index + 1
     const durableIndex = EntryLog.lastDurableIndex(disk, directory)
     const entries = salvage({ disk, clock, directory, copied: copy.read(), fromIndex, durableIndex })
-    const isComplete = entries !== null && (known !== null || entries[0]?.term === BOOTSTRAP_TERM)
+    const isComplete = entries !== null && (latestSnapshot !== null || entries[0]?.term === BOOTSTRAP_TERM)
     if (!isComplete) throw error
     // The corrupt log stays in place until its replacement is complete.
     const restored = `${directory}.restored`
     EntryLog.remove(disk, restored)
-    const snapshot = known ?? snapshotBeforeBootstrap(entries)
+    const snapshot = latestSnapshot ?? snapshotBeforeBootstrap(entries)
     const log = this.#openLog(restored)
     log.restartAfter(snapshot)
     log.add(entries)
@@ -231,11 +231,7 @@ function snapshotBeforeBootstrap([first]: readonly Entry[]): SnapshotInfo {
   return first?.term === BOOTSTRAP_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
 }
 
-interface SalvageOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  /** The log's directory. */
-  readonly directory: string
+interface SalvageOptions extends Pick<EntryLogOptions, 'disk' | 'clock' | 'directory'> {
   readonly copied: readonly Entry[]
   /** The first index to recover, or null for all entries since the cluster's bootstrap. */
   readonly fromIndex: number | null

@@ -75,7 +75,7 @@ export function becomeNewMember({
 async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   const { disk, clock, directory, identity } = options
   const { latest, isCorrupt } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
-  const known = {
+  const input = {
     voteFile: new VoteFile(disk, `${directory}/vote`),
     vote: { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true },
     snapshot: latest?.info ?? null,
@@ -83,7 +83,7 @@ async function storedMembership(options: LostVoteOptions): Promise<Membership> {
     hasRunBefore: isCorrupt,
     copy: new LogCopy(disk, clock, `${directory}/log.copy`)
   }
-  const { log, entries, snapshot } = new LogRecovery({ ...options, probe: SILENT_LOG_PROBE }, known).open()
+  const { log, entries, snapshot } = new LogRecovery({ ...options, probe: SILENT_LOG_PROBE }, input).open()
   log.closeUnclean()
   return membershipIn(entries) ?? snapshot.membership
 }

@@ -25,7 +25,7 @@ interface Manifest extends SnapshotInfo {
 }
 
 const CRC_BYTES = 4
-const SNAPSHOTS_KEPT = 2
+const RETAINED_SNAPSHOTS = 2
 
 /**
  * Every write is fsynced, because LevelDB may lose an older file of its own log and keep a newer one. A manifest
@@ -85,7 +85,9 @@ export class SnapshotStore {
    * replace a corrupt newer one.
    */
   async oldestIndex(): Promise<number> {
-    const oldest = (await this.#keys('manifest/')).filter(key => !this.#corruptManifests.has(key)).at(-SNAPSHOTS_KEPT)
+    const oldest = (await this.#keys('manifest/'))
+      .filter(key => !this.#corruptManifests.has(key))
+      .at(-RETAINED_SNAPSHOTS)
     return oldest === undefined ? 0 : Number(oldest.split('/')[1])
   }
 
@@ -150,7 +152,7 @@ export class SnapshotStore {
 
   async #dropOld(): Promise<void> {
     const manifests = await this.#keys('manifest/')
-    const oldest = manifests.filter(key => !this.#corruptManifests.has(key)).at(-SNAPSHOTS_KEPT)
+    const oldest = manifests.filter(key => !this.#corruptManifests.has(key)).at(-RETAINED_SNAPSHOTS)
     if (oldest === undefined || oldest === manifests[0]) return
     const old = manifests.filter(key => key < oldest)
     const pieces = await this.#database.keys({ gt: 'piece/', lt: oldest.replace('manifest/', 'piece/') }).all()

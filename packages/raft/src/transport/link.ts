@@ -1,7 +1,7 @@
 // The outbound connection to one peer; the peer sends over its own connection.
 
 import { type Clock, microtask, type Timer } from '@streambus/base'
-import type { NodeId } from '../core/entry.ts'
+import type { Member, NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
 import {
   HANDSHAKE_BYTES_MAX,
@@ -10,29 +10,34 @@ import {
   IDLE_TIMEOUT_MS,
   parseHandshakeResponse
 } from './handshake.ts'
-import type { Socket } from './sockets.ts'
+import type { Socket, Sockets } from './sockets.ts'
 
 const IDLE_RECHECK_MS = 20
 const RECONNECT_BACKOFF_MS = { first: 20, max: 1_000 }
 
+/** The events of the outbound connections. */
+export interface LinkListener {
+  /** Called when a handshake succeeds. Messages sent to the peer earlier may have been lost. */
+  connected(id: NodeId): void
+  /** Called for each keepalive, which a peer sends several times a second. */
+  alive?(id: NodeId): void
+  /** Called when the connection to a peer closes. `gone` follows if its process has exited, otherwise `connected`. */
+  lost?(id: NodeId): void
+  /** Called when a peer's process is known to have exited. */
+  gone(id: NodeId): void
+  /** Called when a peer is connected to another process with this node's id, which implies a copied data directory. */
+  refusedAsCopy?(id: NodeId): void
+  /** Called when a peer rejects this node because the operator has declared it lost. */
+  refusedAsLost?(member: Member): void
+}
+
 export interface LinkOptions {
   readonly clock: Clock
-  readonly address: string
-  readonly request: HandshakeRequest & { readonly to: NodeId }
+  readonly sockets: Sockets
+  readonly peer: Member
+  readonly request: HandshakeRequest
   readonly queuedBytesMax: number
-  dial(address: string): Socket
-  /** Called when the handshake succeeds. Messages sent earlier may have been lost. */
-  connected(): void
-  /** Called for each keepalive from the peer. */
-  alive(): void
-  /** Called when the connection closes. The peer's process may still be running. */
-  lost(): void
-  /** Called when the peer's process is known to have exited. */
-  gone(): void
-  /** Called when the peer rejects this node because it is connected to another process with the same node id. */
-  refusedAsCopy(): void
-  /** Called when the peer rejects this node because the operator has declared it lost. */
-  refusedAsLost(): void
+  readonly listener: LinkListener
 }
 
 export class Link {
@@ -55,7 +60,7 @@ export class Link {
   }
 
   get address(): string {
-    return this.#options.address
+    return this.#options.peer.address
   }
 
   /** The first connection attempt has neither succeeded nor failed yet. */
@@ -96,8 +101,8 @@ export class Link {
   }
 
   #dial(): void {
-    const { dial, address, request } = this.#options
-    const socket = dial(address)
+    const { sockets, request } = this.#options
+    const socket = sockets.dial(this.address)
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     this.#socket = socket
     socket.setNoDelay(true)
@@ -133,7 +138,7 @@ export class Link {
       reader.push(chunk)
       for (let body = reader.next(); body !== null; body = reader.next()) {
         if (body.length === 0) {
-          this.#options.alive()
+          this.#options.listener.alive?.(this.#options.peer.id)
           continue
         }
         const response = parseHandshakeResponse(body)
@@ -147,12 +152,13 @@ export class Link {
 
   #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: HandshakeResponse): void {
     this.#isFirstAttempt = false
+    const { listener, peer } = this.#options
     const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
     // A different process now has the address, so the previous one has exited.
     if (isOther) this.#reportExit()
-    if (refusal === 'another process') this.#options.refusedAsCopy()
-    if (refusal === 'another quorum') this.#options.refusedAsLost()
-    if (refusal !== null || id !== this.#options.request.to) {
+    if (refusal === 'another process') listener.refusedAsCopy?.(peer.id)
+    if (refusal === 'another quorum') listener.refusedAsLost?.(peer)
+    if (refusal !== null || id !== peer.id) {
       socket.destroy()
       return
     }
@@ -160,7 +166,7 @@ export class Link {
     this.#isOpen = true
     this.#isLost = false
     this.#redialMs = RECONNECT_BACKOFF_MS.first
-    this.#options.connected()
+    listener.connected(id)
   }
 
   #handleClose(code: string | undefined): void {
@@ -182,12 +188,12 @@ export class Link {
   #reportLost(): void {
     if (this.#isLost || !this.#isOpen) return
     this.#isLost = true
-    this.#options.lost()
+    this.#options.listener.lost?.(this.#options.peer.id)
   }
 
   #reportExit(): void {
     if (this.#incarnation === null) return
     this.#incarnation = null
-    this.#options.gone()
+    this.#options.listener.gone(this.#options.peer.id)
   }
 }

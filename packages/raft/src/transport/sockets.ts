@@ -38,14 +38,14 @@ export function plainSockets(): Sockets {
 export type TlsErrorListener = (address: string, error: NodeJS.ErrnoException) => void
 
 /**
- * Creates mTLS sockets. If `given` is a function, it is called for each connection, so that certificates can be
+ * Creates mTLS sockets. If `credentials` is a function, it is called for each connection, so that certificates can be
  * rotated. `onTlsError` is called when a connection fails because one side does not use TLS or has an untrusted
  * certificate.
  */
-export function tlsSockets(given: TlsFiles | (() => TlsFiles), onTlsError: TlsErrorListener = () => {}): Sockets {
+export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError: TlsErrorListener = () => {}): Sockets {
   // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
-  const files = typeof given === 'function' ? given : (): TlsFiles => given
+  const files = typeof credentials === 'function' ? credentials : (): TlsFiles => credentials
   const rejectNonMember = (socket: TLSSocket, address: string): boolean => {
     const certificate = socket.getPeerX509Certificate()
     const isMember = certificate !== undefined && (files().isMember?.(certificate) ?? true)

@@ -14,7 +14,7 @@ import {
   rejectionReason,
   WIRE_VERSION
 } from './handshake.ts'
-import { Link } from './link.ts'
+import { Link, type LinkListener } from './link.ts'
 import { MessageCodec } from './message-codec.ts'
 import { isRemote, type Listening, type Socket, type Sockets } from './sockets.ts'
 
@@ -32,7 +32,7 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   connectionsMax: 100
 }
 
-export interface TcpTransportOptions {
+export interface TcpTransportOptions extends LinkListener {
   readonly cluster: string
   readonly id: NodeId
   readonly incarnation: string
@@ -50,18 +50,8 @@ export interface TcpTransportOptions {
   told?(from: NodeId, bytes: Uint8Array): void
   /** Receives a connection that a peer opened with `connectToApplication`. Default: the connection is closed. */
   visited?(from: NodeId, socket: Socket): void
-  connected(id: NodeId): void
-  /** Called for each keepalive, which a peer sends several times a second. */
-  alive?(id: NodeId): void
-  /** Called when the connection to a peer closes. `gone` follows if its process has exited, otherwise `connected`. */
-  lost?(id: NodeId): void
-  gone(id: NodeId): void
-  /** Called when a peer is connected to another process with this node's id, which implies a copied data directory. */
-  refusedAsCopy?(id: NodeId): void
   /** Whether the operator has declared a node lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
-  /** A member has rejected this node as lost. */
-  refusedAsLost?(member: Member): void
   /** A node has dialed this address for a member of its cluster, and this node is not that member. */
   misdialed?(caller: Caller): void
 }
@@ -122,14 +112,14 @@ export class TcpTransport {
     // The address in a peer's handshake overrides the one in the membership, which may be outdated. Invalid addresses
     // are skipped: a peer that is not listening yet has none, and bad input must not crash this process.
     const reachable = [...members, ...this.#inboundPeers.values()].filter(({ address }) => isRemote(address))
-    const wanted = new Map(reachable.map(({ id, address }) => [id, address]))
-    wanted.delete(this.#options.id)
+    const addresses = new Map(reachable.map(({ id, address }) => [id, address]))
+    addresses.delete(this.#options.id)
     for (const [id, link] of this.#links) {
-      if (wanted.get(id) === link.address) continue
+      if (addresses.get(id) === link.address) continue
       link.close()
       this.#links.delete(id)
     }
-    for (const [id, address] of wanted) if (!this.#links.has(id)) this.#links.set(id, this.#link(id, address))
+    for (const [id, address] of addresses) if (!this.#links.has(id)) this.#links.set(id, this.#link(id, address))
   }
 
   /** Whether the first attempt to connect to some member is still in progress. */
@@ -190,20 +180,10 @@ export class TcpTransport {
   }
 
   #link(id: NodeId, address: string): Link {
-    const { clock, sockets, connected, gone } = this.#options
-    return new Link({
-      clock,
-      address,
-      request: { ...this.#handshakeRequest(id), to: id },
-      queuedBytesMax: this.#limits.queuedBytesMax,
-      dial: sockets.dial,
-      connected: () => connected(id),
-      alive: () => this.#options.alive?.(id),
-      lost: () => this.#options.lost?.(id),
-      gone: () => gone(id),
-      refusedAsCopy: () => this.#options.refusedAsCopy?.(id),
-      refusedAsLost: () => this.#options.refusedAsLost?.({ id, address })
-    })
+    const { clock, sockets } = this.#options
+    const { queuedBytesMax } = this.#limits
+    const request = this.#handshakeRequest(id)
+    return new Link({ clock, sockets, peer: { id, address }, request, queuedBytesMax, listener: this.#options })
   }
 
   #accept(socket: Socket): void {
@@ -216,7 +196,7 @@ export class TcpTransport {
     this.#accepted.add(socket)
     socket.setNoDelay(true)
     socket.on('error', () => {})
-    const left = (): void => {
+    const onClose = (): void => {
       this.#accepted.delete(socket)
       if (this.#inboundPeers.delete(socket)) this.setMembers(this.#members)
     }
@@ -235,7 +215,7 @@ export class TcpTransport {
           from = request.from
           reader.bytesMax = this.#limits.frameBytesMax
           if (request.isForProgram !== true) continue
-          socket.off('data', received).off('close', left).setTimeout(0)
+          socket.off('data', received).off('close', onClose).setTimeout(0)
           this.#accepted.delete(socket)
           const { visited = () => socket.destroy() } = this.#options
           visited(from, socket)
@@ -248,7 +228,7 @@ export class TcpTransport {
     }
     // The timeout applies only to the handshake. An idle member keeps its connection.
     socket.setTimeout(IDLE_TIMEOUT_MS, () => from === null && socket.destroy())
-    socket.on('close', left).on('data', received)
+    socket.on('close', onClose).on('data', received)
   }
 
   /** Responds to a handshake request. Returns the request, or null if it was rejected. */
