@@ -104,12 +104,12 @@ export class AvroWriter {
     if (unknown !== undefined) throw new Error(`${branchName(type)} has no field ${unknown}`)
     const wasDefault = this.#isDefault
     for (const { name, type: inner, defaultValue } of type.fields) {
-      const given = member(value, name)
-      if (given === undefined && (defaultValue === undefined || !isValidDefault(inner, defaultValue))) {
+      const fieldValue = member(value, name)
+      if (fieldValue === undefined && (defaultValue === undefined || !isValidDefault(inner, defaultValue))) {
         throw new Error(`${branchName(type)} needs the field ${name}`)
       }
-      this.#isDefault = wasDefault || given === undefined
-      this.#within(name, inner, given === undefined ? (defaultValue as Json) : given)
+      this.#isDefault = wasDefault || fieldValue === undefined
+      this.#within(name, inner, fieldValue === undefined ? (defaultValue as Json) : fieldValue)
     }
     this.#isDefault = wasDefault
   }

@@ -79,21 +79,21 @@ export class MessageReader {
 
   #object(type: DescMessage, value: JsonObject): ReflectMessage {
     const message = reflect(type, create(type))
-    const given = new Map<DescField | DescOneof, string>()
+    const seenKeys = new Map<DescField | DescOneof, string>()
     for (const [key, item] of Object.entries(value)) {
       const field = this.#fieldsOf(type).get(key)
       if (field === undefined) throw new Error(`${type.name} has no field ${key}`)
       if (item === null && !(field.fieldKind === 'message' && field.message.typeName === VALUE)) continue
-      const other = given.get(field.oneof ?? field)
+      const other = seenKeys.get(field.oneof ?? field)
       if (other !== undefined) {
         throw new Error(
           `${type.name} takes ${other} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
         )
       }
-      given.set(field.oneof ?? field, key)
+      seenKeys.set(field.oneof ?? field, key)
       this.#set(message, field, item)
     }
-    const missing = type.fields.find(field => field.presence === Presence.LEGACY_REQUIRED && !given.has(field))
+    const missing = type.fields.find(field => field.presence === Presence.LEGACY_REQUIRED && !seenKeys.has(field))
     if (missing !== undefined) throw new Error(`${type.name} needs the field ${namesOf(missing)[0]}`)
     return message
   }

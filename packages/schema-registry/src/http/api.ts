@@ -58,9 +58,9 @@ export class RegistryApi {
     method: string,
     path: readonly string[]
   ): { readonly route: RegistryRoute; readonly params: readonly string[] } {
-    const wanted = method === 'HEAD' ? 'GET' : method
+    const routeMethod = method === 'HEAD' ? 'GET' : method
     const matching = this.#routes.filter(({ segments }) => matches(segments, path))
-    const found = matching.find(({ route }) => route.method === wanted)
+    const found = matching.find(({ route }) => route.method === routeMethod)
     if (found === undefined) {
       throw matching.length === 0
         ? new RegistryError(404, 'the schema registry has no such route')

@@ -40,25 +40,25 @@ export class RouteRequest {
   readonly query: URLSearchParams
   readonly #params: readonly string[]
   readonly #body: string
-  readonly #rights: RegistryPermissions | undefined
+  readonly #permissions: RegistryPermissions | undefined
 
   constructor(params: readonly string[], { query, body, rights }: Pick<RegistryRequest, 'query' | 'body' | 'rights'>) {
     this.#params = params
     this.query = query
     this.#body = body
-    this.#rights = rights
+    this.#permissions = rights
   }
 
   isAllowed(operation: string, qualifiedSubject: string): boolean {
-    if (this.#rights === undefined) return true
-    const { literals, prefixes } = this.#rights
+    if (this.#permissions === undefined) return true
+    const { literals, prefixes } = this.#permissions
     const { subject } = parseSubject(qualifiedSubject)
     const grant = literals.find(([name]) => name === subject) ?? prefixes.find(([prefix]) => subject.startsWith(prefix))
     return grant?.[1].includes(operation) === true
   }
 
   isAllowedOnCluster(operation: string): boolean {
-    return this.#rights?.cluster.includes(operation) ?? true
+    return this.#permissions?.cluster.includes(operation) ?? true
   }
 
   /** The path parameter at this index. */

@@ -22,7 +22,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
   const textOf = (version: SchemaVersion, call: RouteRequest, state: RegistryState): string => {
     const format = call.query.get('format') ?? ''
     authorizeFormat(version, call, state)
-    return format === '' ? version.schema : registry.schemas.of(version, state).formatted(format)
+    return format === '' ? version.schema : registry.schemas.get(version, state).formatted(format)
   }
   return [
     { method: 'GET', path: '/schemas', handle: async call => listSchemas(await registry.state(), call) },
@@ -85,8 +85,8 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
  * The versions with an id, in the named subject or its context. An unqualified subject may be in any context.
  * Sorted by subject, because compaction changes which record comes first.
  */
-function versionsWithId(state: RegistryState, id: number, wanted: string | null): readonly SchemaVersion[] {
-  const { context, subject } = parseSubject(wanted ?? '')
+function versionsWithId(state: RegistryState, id: number, requested: string | null): readonly SchemaVersion[] {
+  const { context, subject } = parseSubject(requested ?? '')
   const inOrder = (name: string): readonly SchemaVersion[] =>
     state.byId(name, id).toSorted((left, right) => (left.subject < right.subject ? -1 : 1))
   const all = inOrder(context)
@@ -95,7 +95,7 @@ function versionsWithId(state: RegistryState, id: number, wanted: string | null)
     const own = versions.find(version => version.subject === name)
     return own === undefined ? null : [own, ...versions.filter(version => version !== own)]
   }
-  const found = first(all, wanted ?? '')
+  const found = first(all, requested ?? '')
   if (found !== null || context !== DEFAULT_CONTEXT) return found ?? []
   for (const other of state.contexts.slice(1)) {
     const elsewhere = first(inOrder(other), `${contextPrefix(other)}${subject}`)
@@ -137,10 +137,10 @@ function listSchemas(state: RegistryState, call: RouteRequest): Json {
 
 /** The matching subjects, sorted. An unqualified prefix is in the default context; `:*:` matches all contexts. */
 export function subjectsWithPrefix(state: RegistryState, prefix: string): string[] {
-  const wanted = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
+  const requested = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
   const isInScope = (text: string): boolean => {
     const { context, subject } = parseSubject(text)
-    return (prefix.startsWith(ALL_CONTEXTS) || context === wanted.context) && subject.startsWith(wanted.subject)
+    return (prefix.startsWith(ALL_CONTEXTS) || context === requested.context) && subject.startsWith(requested.subject)
   }
   return [...state.subjectNames].filter(isInScope).toSorted()
 }

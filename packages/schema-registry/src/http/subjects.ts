@@ -157,8 +157,8 @@ class SubjectRoutes {
   }
 
   async deleteVersion(call: RouteRequest): Promise<Json> {
-    const wanted = { version: call.version(1), isPermanent: call.flag('permanent') }
-    return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), wanted))
+    const deletion = { version: call.version(1), isPermanent: call.flag('permanent') }
+    return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), deletion))
   }
 
   /** Checks against one version or, with null, against the versions that the subject's level selects. */
@@ -206,6 +206,6 @@ class SubjectRoutes {
     const format = call.query.get('format') ?? ''
     if (format === '') return version
     authorizeFormat(version, call, state)
-    return { ...version, schema: this.#context.registry.schemas.of(version, state).formatted(format) }
+    return { ...version, schema: this.#context.registry.schemas.get(version, state).formatted(format) }
   }
 }

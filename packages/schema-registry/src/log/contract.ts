@@ -106,8 +106,8 @@ export function mergeRuleSets(earlier: RuleSet | null, later: RuleSet | null): R
   const lists = RULE_LISTS.map(list => {
     const rules = arrayOf(later, list)
     const replaced = new Set(rules.map(rule => (isObject(rule) ? rule['name'] : null)))
-    const kept = arrayOf(earlier, list).filter(rule => !isObject(rule) || !replaced.has(rule['name'] ?? null))
-    return [list, [...kept, ...rules]] as const
+    const inherited = arrayOf(earlier, list).filter(rule => !isObject(rule) || !replaced.has(rule['name'] ?? null))
+    return [list, [...inherited, ...rules]] as const
   })
   const enableAt = later['enableAt'] ?? earlier['enableAt'] ?? null
   return compact({ ...Object.fromEntries(lists), enableAt })

@@ -200,12 +200,6 @@ export interface WritePlan<T> {
   readonly result: T
 }
 
-export function tombstoneOf({
-  subject,
-  version
-}: {
-  readonly subject: string
-  readonly version: number
-}): RegistryRecord {
+export function tombstoneOf({ subject, version }: Pick<SchemaReference, 'subject' | 'version'>): RegistryRecord {
   return { kind: 'schema', subject, version, value: null }
 }

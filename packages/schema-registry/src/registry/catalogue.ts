@@ -44,7 +44,7 @@ export class Catalogue {
     if (readerVersion === undefined || writerVersion === undefined) return []
     const rules = { isReaderNewer: reader > writer, policy: rulesFor(this.#state, subject).policy }
     return comparisonProblems(
-      () => [this.#schemas.of(readerVersion, this.#state), this.#schemas.of(writerVersion, this.#state)],
+      () => [this.#schemas.get(readerVersion, this.#state), this.#schemas.get(writerVersion, this.#state)],
       rules
     )
   }

@@ -28,8 +28,12 @@ const referenced = ({ subject, version }: Target): RegistryError => errors.refer
  * restored, so it blocks a hard delete. Referrers in the same subject are deleted with that subject.
  */
 const REMOVAL_CHECKS: readonly RemovalCheck[] = [
-  { blocks: ['soft-version'], isPresent: isDeleted, error: of => errors.versionSoftDeleted(of.subject, of.version) },
-  { blocks: ['soft-subject'], isPresent: isDeleted, error: of => errors.subjectSoftDeleted(of.subject) },
+  {
+    blocks: ['soft-version'],
+    isPresent: isDeleted,
+    error: target => errors.versionSoftDeleted(target.subject, target.version)
+  },
+  { blocks: ['soft-subject'], isPresent: isDeleted, error: target => errors.subjectSoftDeleted(target.subject) },
   {
     blocks: ['purge'],
     isPresent: isLive,
@@ -37,15 +41,19 @@ const REMOVAL_CHECKS: readonly RemovalCheck[] = [
   },
   {
     blocks: ['soft-version', 'soft-subject', 'hard-version', 'hard-subject'],
-    isPresent: of => of.isReadOnly,
-    error: of => readOnly(of.subject)
+    isPresent: target => target.isReadOnly,
+    error: target => readOnly(target.subject)
   },
-  { blocks: ['soft-version'], isPresent: of => of.referrers.some(isLive), error: referenced },
-  { blocks: ['soft-subject'], isPresent: of => externalReferrers(of).some(isLive), error: referenced },
-  { blocks: ['hard-version', 'purge'], isPresent: of => of.referrers.length > 0, error: referenced },
-  { blocks: ['hard-subject'], isPresent: of => externalReferrers(of).length > 0, error: referenced },
-  { blocks: ['hard-version'], isPresent: isLive, error: of => errors.versionNotSoftDeleted(of.subject, of.version) },
-  { blocks: ['hard-subject'], isPresent: isLive, error: of => errors.subjectNotSoftDeleted(of.subject) }
+  { blocks: ['soft-version'], isPresent: target => target.referrers.some(isLive), error: referenced },
+  { blocks: ['soft-subject'], isPresent: target => externalReferrers(target).some(isLive), error: referenced },
+  { blocks: ['hard-version', 'purge'], isPresent: target => target.referrers.length > 0, error: referenced },
+  { blocks: ['hard-subject'], isPresent: target => externalReferrers(target).length > 0, error: referenced },
+  {
+    blocks: ['hard-version'],
+    isPresent: isLive,
+    error: target => errors.versionNotSoftDeleted(target.subject, target.version)
+  },
+  { blocks: ['hard-subject'], isPresent: isLive, error: target => errors.subjectNotSoftDeleted(target.subject) }
 ]
 
 /** Throws RegistryError. */
@@ -81,11 +89,11 @@ export function deleteSubject(
 export function deleteVersion(
   state: RegistryState,
   subject: string,
-  { version: wanted, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
+  { version: requestedVersion, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
 ): WritePlan<number> {
-  const found = state.resolveVersion(subject, wanted)
+  const found = state.resolveVersion(subject, requestedVersion)
   if (found === undefined)
-    throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
+    throw state.hasSubject(subject, true) ? errors.versionNotFound(requestedVersion) : errors.subjectNotFound(subject)
   checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])
   const { version } = found
   const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...found, isDeleted: true } }

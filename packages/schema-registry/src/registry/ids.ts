@@ -18,18 +18,18 @@ export interface IdConflict {
 export function conflictOf(state: RegistryState, record: RegistryRecord, offset: number): IdConflict | null {
   if (record.kind !== 'schema' || record.value === null) return null
   const { subject, version, value } = record
-  const place = { offset, id: value.id, subject, version }
+  const location = { offset, id: value.id, subject, version }
   const [owner] = state.byId(contextOf(subject), value.id)
   const reuse = owner === undefined ? null : reuseOf(owner, value)
   if (owner !== undefined && reuse !== null) {
     const first = `version ${owner.version} of ${owner.subject}`
     const message = `schema id ${value.id} belongs to ${first}; version ${version} of ${subject} reuses it ${reuse}`
-    return { ...place, message }
+    return { ...location, message }
   }
   const replaced = state.version(subject, version)
   if (replaced === undefined || replaced.id === value.id || effectiveMode(state, subject) === 'IMPORT') return null
   return {
-    ...place,
+    ...location,
     message: `version ${version} of ${subject} had schema id ${replaced.id}; id ${value.id} replaces it`
   }
 }

@@ -46,8 +46,8 @@ export class Lookup {
   isOversizedAndNew(request: SchemaRequest, subject: string): boolean {
     if (!this.#schemas.isTooLarge(request, subject, this.#state)) return false
     const keyOf = ({ references }: SchemaText): string => this.#referencesKey(orderedReferences(references), subject)
-    const wanted = keyOf(request)
-    return !this.#state.versions(subject).some(version => keyOf(version) === wanted)
+    const target = keyOf(request)
+    return !this.#state.versions(subject).some(version => keyOf(version) === target)
   }
 
   /** The live version with exactly this text. Nothing is parsed, so it finds whatever another registry has accepted. */
@@ -89,10 +89,10 @@ export class Lookup {
     if (candidates.length === 0) return null
     const identityOf = (schema: ParsedSchema): string =>
       (candidate.isNormalized ? schema.identity?.() : schema.portable?.()) ?? schema.formatted('resolved')
-    const wanted = identityOf(candidate.parsed)
+    const target = identityOf(candidate.parsed)
     // A stored schema that cannot be parsed does not match.
     const isSame = (version: SchemaVersion): boolean =>
-      nullIfRejected(() => identityOf(this.#schemas.of(version, this.#state))) === wanted
+      nullIfRejected(() => identityOf(this.#schemas.get(version, this.#state))) === target
     return candidates.findLast(isSame) ?? null
   }
 

@@ -51,7 +51,7 @@ export class ParsedSchemas {
   #cachedChars = 0
 
   /** Parses a registered schema. Throws RegistryError if an imported schema cannot be parsed. */
-  of(version: SchemaVersion, state: RegistryState): ParsedSchema {
+  get(version: SchemaVersion, state: RegistryState): ParsedSchema {
     const known = this.#cache.get(version)
     const schema = known ?? this.parse(version, version.subject, state)
     // A Map keeps insertion order, so its first entry is the least recently used.

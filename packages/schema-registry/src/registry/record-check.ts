@@ -40,7 +40,7 @@ export class RecordCheck {
     const found = this.#locate(field)
     if (found === null || typeof found === 'string') return found
     try {
-      this.#schemas.of(found.version, this.#state).checkPayload(found.payload)
+      this.#schemas.get(found.version, this.#state).checkPayload(found.payload)
       return null
     } catch (error) {
       return payloadProblemOf(error as Error, found.version.id)
@@ -65,7 +65,7 @@ export class RecordCheck {
   /** Returns false if validation is too costly for the event loop. Throws for an invalid payload. */
   #validateOnEventLoop({ version, payload }: PayloadWithSchema): boolean {
     try {
-      this.#schemas.of(version, this.#state).checkPayload(payload, true)
+      this.#schemas.get(version, this.#state).checkPayload(payload, true)
       return true
     } catch (error) {
       if (error instanceof TooCostly) return false

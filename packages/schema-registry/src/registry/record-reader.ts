@@ -24,7 +24,7 @@ export class RecordReader {
     if (version === undefined) return null
     try {
       if (version.schemaType === 'PROTOBUF') return this.#codecOf(version).decode(Buffer.from(payload))
-      return this.#schemas.of(version, this.#state).jsonOf?.(payload) ?? null
+      return this.#schemas.get(version, this.#state).jsonOf?.(payload) ?? null
     } catch {
       return null
     }

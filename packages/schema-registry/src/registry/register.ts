@@ -38,14 +38,14 @@ export class Registration {
   }
 
   /** Throws RegistryError. */
-  register(subject: string, given: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
+  register(subject: string, submitted: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
     const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
     const request = isImport
-      ? given
-      : withVersionProperty(inheritContract(this.#state, subject, inheritText(this.#state, subject, given)), next)
+      ? submitted
+      : withVersionProperty(inheritContract(this.#state, subject, inheritText(this.#state, subject, submitted)), next)
     const verbatim = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
     if (verbatim !== null) return { records: [], result: registered(verbatim) }
     const candidate = this.candidate(request, subject, options.isNormalized)
@@ -57,7 +57,7 @@ export class Registration {
       ...this.#idFor(candidate.request, subject),
       subject,
       mode,
-      version: given.version <= 0 ? next : given.version,
+      version: submitted.version <= 0 ? next : submitted.version,
       nextVersion: next,
       problems: () => (isChecked ? this.problems(candidate.parsed, subject, versions, candidate.request) : [])
     }
@@ -101,7 +101,7 @@ export class Registration {
     const earlier = versions
       .filter(version => !version.isDeleted && groupOf(version) === groupOf({ metadata }))
       .toReversed()
-      .map(version => ({ version: version.version, schema: () => this.#schemas.of(version, this.#state) }))
+      .map(version => ({ version: version.version, schema: () => this.#schemas.get(version, this.#state) }))
     const rules = rulesFor(this.#state, subject)
     const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
@@ -110,8 +110,8 @@ export class Registration {
   /** Null unless `found` has the id and version that the request specifies. */
   #ifIdAndVersionMatch(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
     if (found === null || (id >= 0 && id !== found.id)) return null
-    const wanted = version === -1 ? this.#state.latest(found.subject)?.version : version
-    return wanted === 0 || wanted === found.version ? found : null
+    const requestedVersion = version === -1 ? this.#state.latest(found.subject)?.version : version
+    return requestedVersion === 0 || requestedVersion === found.version ? found : null
   }
 
   /** The same schema has the same id in all subjects of a context. */

@@ -41,9 +41,9 @@ export function avroTypeScript(type: AvroType, declared: Declarations): string {
     case 'union':
       return unionOf(type, declared)
     case 'enum':
-      return declared.of(type, type.name, name => declaredEnum(type, name))
+      return declared.declare(type, type.name, name => declaredEnum(type, name))
     case 'record':
-      return declared.of(type, type.name, name => declaredRecord(type, name, declared))
+      return declared.declare(type, type.name, name => declaredRecord(type, name, declared))
   }
 }
 

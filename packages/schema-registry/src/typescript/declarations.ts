@@ -8,7 +8,7 @@ export class Declarations {
   readonly #open = new Set<object>()
 
   /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
-  of(owner: object, preferredName: string, write: (name: string) => string): string {
+  declare(owner: object, preferredName: string, write: (name: string) => string): string {
     const known = this.#names.get(owner)
     if (known !== undefined) return known
     const name = this.#unusedName(pascalCase(preferredName))

@@ -15,7 +15,7 @@ export type DescribedSchema = SchemaSource
 export function typeScriptOf({ schemaType, schema, references }: DescribedSchema, name: string): string | null {
   if (schemaType === 'PROTOBUF') return null
   const declared = new Declarations()
-  const add = (type: string): void => void declared.of({}, name, own => `export type ${own} = ${type}\n`)
+  const add = (type: string): void => void declared.declare({}, name, own => `export type ${own} = ${type}\n`)
   if (schemaType === 'AVRO') {
     const type = avroTypeScript(new ParsedAvro(schema, references, false).root, declared)
     // A schema that is not a record has no declaration of its own.

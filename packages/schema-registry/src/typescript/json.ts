@@ -47,7 +47,7 @@ function objectType(node: JsonObjectNode, preferredName: string, declared: Decla
   const rest = (): string | null => restType(node.additional, `${preferredName} value`, declared)
   if (node.properties.size === 0) return declared.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
   const title = stringMember(node.keywords, 'title') ?? preferredName
-  return declared.of(node.keywords, title, name => {
+  return declared.declare(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
       const type = jsonTypeScript(schema(), `${name} ${property}`, declared)
       const mark = node.required.has(property) ? '' : '?'

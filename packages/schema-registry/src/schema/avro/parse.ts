@@ -128,9 +128,9 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
 function parseField(json: Json, context: Context, record: string): AvroField {
   if (!isObject(json)) throw new SchemaInvalid(`a field of ${record} is not an object: ${excerpt(json)}`)
   const name = checkedName(member(json, 'name'), `a field of ${record}`, context)
-  const given = member(json, 'type')
-  if (given === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
-  const type = parseType(given, context)
+  const declared = member(json, 'type')
+  if (declared === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
+  const type = parseType(declared, context)
   const order = (stringMember(json, 'order') ?? 'ascending').toLowerCase()
   if (!ORDERS.includes(order))
     throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${ORDERS.join(', ')}`)
@@ -196,11 +196,11 @@ function definition(type: AvroNamed): string {
 }
 
 function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'namespace' | 'doc' | 'aliases'> {
-  const given = member(json, 'name')
-  if (typeof given !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
-  const dot = given.lastIndexOf('.')
-  const namespace = dot === -1 ? (stringMember(json, 'namespace') ?? context.namespace) : given.slice(0, dot)
-  const name = checkedName(given.slice(dot + 1), 'a type', context)
+  const declared = member(json, 'name')
+  if (typeof declared !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
+  const dot = declared.lastIndexOf('.')
+  const namespace = dot === -1 ? (stringMember(json, 'namespace') ?? context.namespace) : declared.slice(0, dot)
+  const name = checkedName(declared.slice(dot + 1), 'a type', context)
   const aliases = aliasesOf(json).map(alias => {
     if (alias.includes('.')) return alias.replace(/^\./, '')
     return fullName({ name: alias, namespace })

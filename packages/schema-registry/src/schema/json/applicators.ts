@@ -15,9 +15,9 @@ import {
 import { fragmentOf } from './references.ts'
 
 export const APPLICATORS: Readonly<Record<string, Keyword>> = {
-  $ref: (uri, { references, place, at }) => (typeof uri === 'string' ? at(references.find(uri, place)) : null),
-  $recursiveRef: (uri, context) => (context.place.draft === 2019 ? dynamicReference(uri, context) : null),
-  $dynamicRef: (uri, context) => (context.place.draft >= 2020 ? dynamicReference(uri, context) : null),
+  $ref: (uri, { references, scoped, at }) => (typeof uri === 'string' ? at(references.find(uri, scoped)) : null),
+  $recursiveRef: (uri, context) => (context.scoped.draft === 2019 ? dynamicReference(uri, context) : null),
+  $dynamicRef: (uri, context) => (context.scoped.draft >= 2020 ? dynamicReference(uri, context) : null),
   allOf(argument, context) {
     const parts = checksOf(argument, context)
     return (value, run, evaluated) => firstFailure(parts, part => part(value, run, evaluated))
@@ -46,8 +46,8 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     const excluded = sub(argument)
     return (value, run) => (attempt(excluded, value, run, null) === 'valid' ? fail('must NOT be valid') : null)
   },
-  if(argument, { schema, place, sub }) {
-    if (place.draft < 7) return null
+  if(argument, { schema, scoped, sub }) {
+    if (scoped.draft < 7) return null
     const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
     return (value, run, evaluated) => {
       const verdict = attempt(condition, value, run, evaluated)
@@ -62,7 +62,7 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   },
   patternProperties(argument, { patterns, sub }) {
     const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
-      const pattern = patterns.of(source)
+      const pattern = patterns.get(source)
       // A pattern that cannot be run may cover any property, but must reject none.
       return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
     })
@@ -71,31 +71,31 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   additionalProperties(argument, context) {
     const { schema, sub } = context
     const declared = objectOf(schema['properties'])
-    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.of(source))
+    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.get(source))
     const check = argument === false ? 'additional' : sub(argument)
     return eachProperty((name, run) =>
       Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
     )
   },
-  propertyNames(argument, { place, sub }) {
+  propertyNames(argument, { scoped, sub }) {
     const check = sub(argument)
     return (value, run) => {
-      if (place.draft < 6 || !isObject(value)) return null
+      if (scoped.draft < 6 || !isObject(value)) return null
       const invalid = Object.keys(value).find(name => check(name, run, null) !== null)
       return invalid === undefined ? null : fail(`has a property name that propertyNames rejects (${invalid})`)
     }
   },
   dependencies,
-  dependentRequired: (argument, context) => (context.place.draft >= 2019 ? dependencies(argument, context) : null),
-  dependentSchemas: (argument, context) => (context.place.draft >= 2019 ? dependencies(argument, context) : null),
-  prefixItems: (argument, context) => (context.place.draft >= 2020 ? tuple(argument, context) : null),
+  dependentRequired: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
+  dependentSchemas: (argument, context) => (context.scoped.draft >= 2019 ? dependencies(argument, context) : null),
+  prefixItems: (argument, context) => (context.scoped.draft >= 2020 ? tuple(argument, context) : null),
   items(argument, context) {
     if (isArray(argument)) return tuple(argument, context)
-    return itemsAfter(context.place.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
+    return itemsAfter(context.scoped.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
   },
   additionalItems: (argument, { schema, sub }) =>
     isArray(schema['items']) ? itemsAfter(schema['items'], sub(argument)) : null,
-  contains(argument, { schema, place: { draft }, sub }) {
+  contains(argument, { schema, scoped: { draft }, sub }) {
     const check = sub(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
@@ -110,13 +110,13 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   // The `unevaluated*` keywords come last: they apply to the members that no other keyword has evaluated.
-  unevaluatedProperties(argument, { place, sub }) {
+  unevaluatedProperties(argument, { scoped, sub }) {
     const check = argument === false ? 'unevaluated' : sub(argument)
-    return place.draft < 2019 ? null : eachProperty((name, _run, evaluated) => (evaluated?.has(name) ? null : check))
+    return scoped.draft < 2019 ? null : eachProperty((name, _run, evaluated) => (evaluated?.has(name) ? null : check))
   },
-  unevaluatedItems(argument, { place, sub }) {
+  unevaluatedItems(argument, { scoped, sub }) {
     const check = sub(argument)
-    return place.draft < 2019 ? null : eachItem((index, evaluated) => (evaluated?.has(index) ? null : check))
+    return scoped.draft < 2019 ? null : eachItem((index, evaluated) => (evaluated?.has(index) ? null : check))
   }
 }
 
@@ -192,11 +192,11 @@ function dependencies(argument: Json, { sub }: KeywordContext): Check {
 }
 
 /** If the static target declares the anchor as dynamic, the outermost resource in scope that does so replaces it. */
-function dynamicReference(uri: Json, { references, place, at }: KeywordContext): Check | null {
+function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext): Check | null {
   if (typeof uri !== 'string') return null
-  const target = references.find(uri, place)
+  const target = references.find(uri, scoped)
   const name = fragmentOf(uri)
-  const [keyword, anchor] = place.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
+  const [keyword, anchor] = scoped.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
   const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
   if (!isDynamic(target.schema)) return at(target)
   return (value, run, evaluated) => {
@@ -231,10 +231,10 @@ function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: 
 }
 
 /** Null unless the schema admits only a list of scalars. */
-function constantsOf(schema: Json, { references, place }: KeywordContext): readonly Json[] | null {
+function constantsOf(schema: Json, { references, scoped }: KeywordContext): readonly Json[] | null {
   // Up to draft 7, `$ref` hides its siblings.
   if (!isObject(schema) || Object.hasOwn(schema, '$ref')) return null
-  const constant = references.scopedSchemaOf(schema, place).draft > 4 ? member(schema, 'const') : undefined
+  const constant = references.scopedSchemaOf(schema, scoped).draft > 4 ? member(schema, 'const') : undefined
   const constants = constant === undefined ? member(schema, 'enum') : [constant]
   return isArray(constants) && constants.every(isScalar) ? constants : null
 }

@@ -25,7 +25,7 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
     return value => (tests.some(test => test(value)) ? null : fail(reason))
   },
   enum: argument => (isArray(argument) ? equalsOneOf(argument, 'must be one of the values in enum') : null),
-  const: (argument, { place }) => (place.draft > 4 ? equalsOneOf([argument], 'must equal the value of const') : null),
+  const: (argument, { scoped }) => (scoped.draft > 4 ? equalsOneOf([argument], 'must equal the value of const') : null),
   minimum: (limit, { schema }) => bound(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
   maximum: (limit, { schema }) => bound(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
   exclusiveMinimum: limit => bound(limit, '>'),
@@ -47,7 +47,7 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
   maxProperties: limit => size(limit, 'more', 'properties'),
   pattern(argument, { patterns }) {
     if (typeof argument !== 'string') return null
-    const pattern = patterns.of(argument)
+    const pattern = patterns.get(argument)
     return (value, run) =>
       typeof value !== 'string' || run.matches(pattern, value) ? null : fail(`must match the pattern "${argument}"`)
   },

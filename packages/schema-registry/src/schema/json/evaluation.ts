@@ -30,12 +30,12 @@ export type Check = (value: Json, run: Evaluation, evaluated: EvaluatedKeys) => 
 /** The schema object that contains a keyword. */
 export interface KeywordContext {
   readonly schema: JsonObject
-  readonly place: ScopedSchema
+  readonly scoped: ScopedSchema
   readonly references: References
   readonly patterns: Patterns
   /** The check of a subschema, built on first use. */
   readonly sub: (schema: Json) => Check
-  readonly at: (place: ScopedSchema) => Check
+  readonly at: (scoped: ScopedSchema) => Check
 }
 
 /** Builds the check of a keyword from its value; null if the keyword constrains nothing. */

@@ -50,33 +50,33 @@ export class Loader {
     this.#references = references
   }
 
-  load(place: ScopedSchema, steps = 0): JsonNode {
-    const { schema } = place
+  load(scoped: ScopedSchema, steps = 0): JsonNode {
+    const { schema } = scoped
     if (schema === true) return { kind: 'anything' }
     if (schema === false) return { kind: 'nothing' }
     if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema must be an object, true or false')
     const known = this.#nodes.get(schema)
     if (known !== undefined) return known
-    const node = this.#build(schema, place, steps)
+    const node = this.#build(schema, scoped, steps)
     this.#nodes.set(schema, node)
     return node
   }
 
-  #build(schema: JsonObject, place: ScopedSchema, steps: number): JsonNode {
+  #build(schema: JsonObject, scoped: ScopedSchema, steps: number): JsonNode {
     const reference = referenceOf(schema)
     if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" is circular`)
     // The siblings of `$ref` apply only since draft 2019-09.
-    const parts = reference !== null && place.draft <= 7 ? [] : this.#parts(schema, place)
-    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, place), steps + 1))
+    const parts = reference !== null && scoped.draft <= 7 ? [] : this.#parts(schema, scoped)
+    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, scoped), steps + 1))
     const [only] = parts
     if (only === undefined) return { kind: 'anything' }
     return parts.length === 1 ? only() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
   }
 
-  #parts(schema: JsonObject, place: ScopedSchema): Lazy[] {
+  #parts(schema: JsonObject, scoped: ScopedSchema): Lazy[] {
     const parts: Lazy[] = []
     const add = (node: JsonNode): void => void parts.push(() => node)
-    const child = (json: Json): Lazy => this.#child(json, place)
+    const child = (json: Json): Lazy => this.#child(json, scoped)
     const listed = member(schema, 'enum')
     if (isArray(listed)) add({ kind: 'values', isConst: false, values: listed })
     for (const how of COMBINED) {
@@ -87,25 +87,25 @@ export class Loader {
     const not = member(schema, 'not')
     if (not !== undefined) add({ kind: 'not', inner: child(not) })
     const constant = member(schema, 'const')
-    if (constant !== undefined && place.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
+    if (constant !== undefined && scoped.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
     const types = member(schema, 'type')
     const named = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
-      const each = named.map(type => once(() => this.#ofType(type, schema, place)))
+      const each = named.map(type => once(() => this.#ofType(type, schema, scoped)))
       add({ kind: 'combined', how: 'anyOf', parts: each, isSingle: each.length === 1 })
-    } else if (named[0] !== undefined) add(this.#ofType(named[0], schema, place))
+    } else if (named[0] !== undefined) add(this.#ofType(named[0], schema, scoped))
     for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
       const isNamed = named.includes(type) || (type === 'number' && named.includes('integer'))
-      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, place)))
-        add(this.#ofType(type, schema, place))
+      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, scoped)))
+        add(this.#ofType(type, schema, scoped))
     }
-    if (place.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
+    if (scoped.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
       add({ kind: 'conditional' })
     }
     return parts
   }
 
-  #ofType(type: string, schema: JsonObject, place: ScopedSchema): JsonNode {
+  #ofType(type: string, schema: JsonObject, scoped: ScopedSchema): JsonNode {
     switch (type) {
       case 'string':
         return { kind: 'string', keywords: schema }
@@ -116,15 +116,15 @@ export class Loader {
       case 'null':
         return { kind: type }
       case 'object':
-        return this.#object(schema, place)
+        return this.#object(schema, scoped)
       case 'array':
-        return this.#array(schema, place)
+        return this.#array(schema, scoped)
       default:
         throw new SchemaInvalid(`unknown type: [${type}]`)
     }
   }
 
-  #object(schema: JsonObject, place: ScopedSchema): JsonObjectNode {
+  #object(schema: JsonObject, scoped: ScopedSchema): JsonObjectNode {
     const properties = entriesOf(schema, 'properties')
     const dependencies = entriesOf(schema, 'dependencies')
     const names = [...dependencies.filter(([, value]) => isArray(value)), ...entriesOf(schema, 'dependentRequired')]
@@ -133,42 +133,42 @@ export class Loader {
     return {
       kind: 'object',
       keywords: schema,
-      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, place)])),
+      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, scoped)])),
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
       required: new Set(isArray(required) ? required.map(asString) : []),
       patterns: entriesOf(schema, 'patternProperties').map(([source, json]) => ({
         source,
-        schema: this.#child(json, place)
+        schema: this.#child(json, scoped)
       })),
-      additional: this.#rest(member(schema, 'additionalProperties'), place) ?? 'open',
-      unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedProperties'), place),
+      additional: this.#rest(member(schema, 'additionalProperties'), scoped) ?? 'open',
+      unevaluated: scoped.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedProperties'), scoped),
       dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(asString) : [])])),
-      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, place)]))
+      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, scoped)]))
     }
   }
 
-  #array(schema: JsonObject, place: ScopedSchema): JsonArrayNode {
+  #array(schema: JsonObject, scoped: ScopedSchema): JsonArrayNode {
     const items = member(schema, 'items')
-    const prefix = place.draft >= 2020 ? member(schema, 'prefixItems') : items
-    const first = isArray(prefix) ? prefix.map(item => this.#child(item, place)) : []
-    const additional = member(schema, place.draft >= 2020 ? 'items' : 'additionalItems')
+    const prefix = scoped.draft >= 2020 ? member(schema, 'prefixItems') : items
+    const first = isArray(prefix) ? prefix.map(item => this.#child(item, scoped)) : []
+    const additional = member(schema, scoped.draft >= 2020 ? 'items' : 'additionalItems')
     // `items: false` forbids all items, and `items: true` constrains nothing.
-    const constrainsItems = items !== undefined && items !== true && !(place.draft >= 2020 && items === false)
+    const constrainsItems = items !== undefined && items !== true && !(scoped.draft >= 2020 && items === false)
     const appliesToAllItems = constrainsItems && !isArray(items) && first.length === 0
     return {
       kind: 'array',
       keywords: schema,
-      all: appliesToAllItems ? this.#child(items, place) : null,
+      all: appliesToAllItems ? this.#child(items, scoped) : null,
       first,
-      additional: (place.draft >= 2020 && appliesToAllItems ? null : this.#rest(additional, place)) ?? 'open',
-      unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), place)
+      additional: (scoped.draft >= 2020 && appliesToAllItems ? null : this.#rest(additional, scoped)) ?? 'open',
+      unevaluated: scoped.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), scoped)
     }
   }
 
-  #rest(json: Json | undefined, place: ScopedSchema): Rest | null {
+  #rest(json: Json | undefined, scoped: ScopedSchema): Rest | null {
     if (json === undefined) return null
     if (json === true) return 'open'
-    return json === false ? 'closed' : this.#child(json, place)
+    return json === false ? 'closed' : this.#child(json, scoped)
   }
 
   #child(schema: Json, parent: ScopedSchema): Lazy {

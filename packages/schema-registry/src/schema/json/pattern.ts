@@ -36,7 +36,7 @@ export class Patterns {
   #totalSize = 0
 
   /** Null as for `compilePattern`, and past the total size, which only a schema that was not validated can reach. */
-  of(source: string): RE2JS | null {
+  get(source: string): RE2JS | null {
     if (!this.#compiled.has(source)) {
       this.#totalSize += sizeOf(source) ?? 0
       this.#compiled.set(source, this.#totalSize > TOTAL_SIZE_MAX ? null : compilePattern(source))

@@ -25,30 +25,30 @@ export class References {
   /** Schemas by their id, and registered schemas by their reference name. */
   readonly #resources = new Map<string, ScopedSchema>()
   readonly #anchors = new Map<string, ScopedSchema>()
-  readonly #places = new Map<JsonObject, ScopedSchema>()
+  readonly #scopedSchemas = new Map<JsonObject, ScopedSchema>()
   /** Subschemas of the root document that have a reference. */
   readonly #referrers: readonly ScopedSchema[]
 
   constructor(schema: Json, registered: ReadonlyMap<string, Json>) {
     const draft = draftOf(schema)
     this.root = this.#addDocument(schema, NO_ID, draft)
-    this.#referrers = [...this.#places].flatMap(([json, place]) => (referenceOf(json) === null ? [] : [place]))
+    this.#referrers = [...this.#scopedSchemas].flatMap(([json, scoped]) => (referenceOf(json) === null ? [] : [scoped]))
     for (const [name, json] of registered) {
-      const place = this.#addDocument(json, resolve(withoutFragment(name), NO_ID), draft)
+      const scoped = this.#addDocument(json, resolve(withoutFragment(name), NO_ID), draft)
       for (const uri of [withoutFragment(name), resolve(withoutFragment(name), this.root.base)]) {
-        if (!this.#resources.has(uri)) this.#resources.set(uri, place)
+        if (!this.#resources.has(uri)) this.#resources.set(uri, scoped)
       }
     }
   }
 
   /** The subschemas of all documents. */
   get subschemas(): Iterable<JsonObject> {
-    return this.#places.keys()
+    return this.#scopedSchemas.keys()
   }
 
   /** A subschema with its draft and base URI, which default to those of its parent. */
   scopedSchemaOf(schema: Json, { draft, base }: ScopedSchema): ScopedSchema {
-    return (isObject(schema) ? this.#places.get(schema) : undefined) ?? { schema, draft, base }
+    return (isObject(schema) ? this.#scopedSchemas.get(schema) : undefined) ?? { schema, draft, base }
   }
 
   /** Throws SchemaInvalid. */
@@ -76,20 +76,20 @@ export class References {
   /** Throws SchemaInvalid for an unresolved reference, or for a cycle that never descends into the value. */
   check(): void {
     const finite = new Set<JsonObject>()
-    const follow = (place: ScopedSchema, length: number): void => {
-      const { schema } = place
+    const follow = (scoped: ScopedSchema, length: number): void => {
+      const { schema } = scoped
       if (!isObject(schema) || finite.has(schema)) return
       const reference = referenceOf(schema)
       if (length > CHAIN_MAX && reference !== null) {
         throw new SchemaInvalid(`$ref "${reference}" is circular, or passes through more than ${CHAIN_MAX} schemas`)
       }
-      const target = reference === null ? null : this.find(reference, place)
+      const target = reference === null ? null : this.find(reference, scoped)
       if (target !== null && reference === schema['$ref']) follow(target, length + 1)
-      const parts = reference !== null && place.draft <= 7 ? undefined : member(schema, 'allOf')
-      if (isArray(parts)) for (const part of parts) follow(this.scopedSchemaOf(part, place), length + 1)
+      const parts = reference !== null && scoped.draft <= 7 ? undefined : member(schema, 'allOf')
+      if (isArray(parts)) for (const part of parts) follow(this.scopedSchemaOf(part, scoped), length + 1)
       finite.add(schema)
     }
-    for (const place of this.#referrers) follow(place, 0)
+    for (const scoped of this.#referrers) follow(scoped, 0)
   }
 
   #meta(uri: string): ScopedSchema | undefined {
@@ -98,42 +98,42 @@ export class References {
   }
 
   #pointer(resource: ScopedSchema, pointer: string): ScopedSchema | undefined {
-    let place = resource
+    let scoped = resource
     for (const token of pointer.slice(1).split('/')) {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~')
-      const { schema } = place
+      const { schema } = scoped
       const next = isArray(schema) ? schema[Number(key)] : isObject(schema) ? member(schema, key) : undefined
       if (next === undefined) return undefined
-      place = this.scopedSchemaOf(next, place)
+      scoped = this.scopedSchemaOf(next, scoped)
     }
-    return place
+    return scoped
   }
 
   #addDocument(schema: Json, uri: string, draft: Draft): ScopedSchema {
     const outer = { schema, draft: draftOf(schema, draft), base: uri }
     this.#index(schema, outer)
-    const place = this.scopedSchemaOf(schema, outer)
-    if (!this.#resources.has(uri)) this.#resources.set(uri, place)
-    return place
+    const scoped = this.scopedSchemaOf(schema, outer)
+    if (!this.#resources.has(uri)) this.#resources.set(uri, scoped)
+    return scoped
   }
 
   #index(schema: Json, outer: ScopedSchema): void {
     if (isArray(schema)) for (const item of schema) this.#index(item, outer)
-    if (!isObject(schema) || this.#places.has(schema)) return
+    if (!isObject(schema) || this.#scopedSchemas.has(schema)) return
     const id = member(schema, idKeyword(outer.draft))
     // Up to draft 7, `$ref` hides its siblings. A document still keeps its id.
     const isHidden = outer.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== outer.schema
     const own = typeof id === 'string' && !isHidden ? id : ''
     const isResource = withoutFragment(own) !== ''
     const base = isResource ? resolve(withoutFragment(own), outer.base) : outer.base
-    const place = { schema, base, draft: isResource ? draftOf(schema, outer.draft) : outer.draft }
-    this.#places.set(schema, place)
-    if (isResource && !this.#resources.has(base)) this.#resources.set(base, place)
+    const scoped = { schema, base, draft: isResource ? draftOf(schema, outer.draft) : outer.draft }
+    this.#scopedSchemas.set(schema, scoped)
+    if (isResource && !this.#resources.has(base)) this.#resources.set(base, scoped)
     for (const name of [fragmentOf(own), schema['$anchor'], schema['$dynamicAnchor']]) {
-      if (typeof name === 'string' && name !== '') this.#anchors.set(`${base}#${name}`, place)
+      if (typeof name === 'string' && name !== '') this.#anchors.set(`${base}#${name}`, scoped)
     }
     for (const [key, value] of Object.entries(schema)) {
-      if (!DATA.has(key)) this.#index(MAPS.has(key) && isObject(value) ? Object.values(value) : value, place)
+      if (!DATA.has(key)) this.#index(MAPS.has(key) && isObject(value) ? Object.values(value) : value, scoped)
     }
   }
 }

@@ -34,15 +34,15 @@ export class Validator {
     return failure === null ? null : { ...failure, path: failure.path.toReversed() }
   }
 
-  #checkAt(place: ScopedSchema): Check {
-    const { schema, draft, base } = place
+  #checkAt(scoped: ScopedSchema): Check {
+    const { schema, draft, base } = scoped
     if (!isObject(schema)) return schema === false ? NEVER : ALWAYS
     const known = this.#checks.get(schema)
     if (known !== undefined) return known
     const collects = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
     let keywords: readonly Check[] | null = null
     const check: Check = (value, run, evaluated) => {
-      keywords ??= this.#keywordsOf(schema, place)
+      keywords ??= this.#keywordsOf(schema, scoped)
       // `unevaluated*` does not see what the siblings of this schema have evaluated.
       const own: EvaluatedKeys = collects ? new Set() : evaluated
       let failure: Failure | null = null
@@ -56,18 +56,18 @@ export class Validator {
     return check
   }
 
-  #keywordsOf(schema: JsonObject, place: ScopedSchema): Check[] {
+  #keywordsOf(schema: JsonObject, scoped: ScopedSchema): Check[] {
     const references = this.#references
     const at = (target: ScopedSchema): Check => this.#checkAt(target)
     const context: KeywordContext = {
       schema,
-      place,
+      scoped,
       references,
       patterns: this.#patterns,
       at,
-      sub: json => at(references.scopedSchemaOf(json, place))
+      sub: json => at(references.scopedSchemaOf(json, scoped))
     }
-    const hidesSiblings = place.draft <= 7 && typeof schema['$ref'] === 'string'
+    const hidesSiblings = scoped.draft <= 7 && typeof schema['$ref'] === 'string'
     return KEYWORDS.flatMap(([name, build]) => {
       const argument = schema[name]
       return argument === undefined || (hidesSiblings && name !== '$ref') ? [] : (build(argument, context) ?? [])

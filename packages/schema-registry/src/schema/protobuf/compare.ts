@@ -72,12 +72,12 @@ function importedMessages(scopes: Pair<Scope>, values: Pair<Value>, path: string
     return []
   const describe = (r: string, w: string): string =>
     `the imported message ${reader.fullName} (${r} schema) cannot read ${writer.fullName} (${w} schema)`
-  const anyOf = [{ reader: scopes.reader.of(reader), writer: scopes.writer.of(writer) }]
+  const anyOf = [{ reader: scopes.reader.forMessage(reader), writer: scopes.writer.forMessage(writer) }]
   return [{ ...violation('FIELD_NAMED_TYPE_CHANGED', path, describe), anyOf, step: '' }]
 }
 
 function unpairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
-  const kept = new Set([
+  const retainedOneOfs = new Set([
     ...(scopes.reader.message?.oneOfs ?? []).map(({ name }) => name),
     ...[...fields.reader.keys()].map(number => fields.writer.get(number)?.oneOf)
   ])
@@ -85,7 +85,7 @@ function unpairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
     [...fields[side].values()]
       .filter(({ number }) => !(fields.reader.has(number) && fields.writer.has(number)))
       .flatMap(field => {
-        const unpaired = { side, field, isOneOfKept: field.oneOf !== null && kept.has(field.oneOf) }
+        const unpaired = { side, field, isOneOfRetained: field.oneOf !== null && retainedOneOfs.has(field.oneOf) }
         const scope = scopes[side]
         return violations(UNPAIRED_FIELD_RULES, unpaired, pathOf(scope, field), () => nameOf(scope, field))
       })
@@ -103,9 +103,9 @@ function oneOfs({ reader }: Pair<Scope>, fields: Fields): Requirements {
   })
 }
 
-function violations<T>(rules: readonly Rule<T>[], of: T, path: string, subject: Finding['describe']): Requirements {
+function violations<T>(rules: readonly Rule<T>[], input: T, path: string, subject: Finding['describe']): Requirements {
   return rules
-    .filter(({ isBroken }) => isBroken(of))
+    .filter(({ isBroken }) => isBroken(input))
     .map(({ rule, text }) => violation(rule, path, (r, w) => `${subject(r, w)} ${text(r, w)}`))
 }
 

@@ -171,7 +171,9 @@ export function linkEntries(message: ProtoMessage): ProtoMessage {
   if (entries.size === 0) return message
   const linked = (field: ProtoField): ProtoField => {
     const [name = '', owner = message.name] = field.type.split('.').reverse()
-    const [key, value] = [1, 2].map(wanted => entries.get(name)?.find(({ number }) => number === wanted)?.type)
+    const [key, value] = [1, 2].map(
+      fieldNumber => entries.get(name)?.find(({ number }) => number === fieldNumber)?.type
+    )
     if (key === undefined || value === undefined || field.label !== 'repeated' || owner !== message.name) return field
     return { ...field, label: '', type: `map<${key}, ${value}>`, map: { key, value }, entry: field.type }
   }
@@ -182,12 +184,14 @@ export function linkEntries(message: ProtoMessage): ProtoMessage {
 export function foldEntries(message: ProtoMessage, which: 'all' | 'trailing'): ProtoMessage {
   const last = which === 'all' ? -1 : message.messages.findLastIndex(inner => !isMapEntry(inner))
   const used = new Set(message.fields.map(entryName))
-  const kept = message.messages.filter((inner, index) => index < last || !(isMapEntry(inner) && used.has(inner.name)))
-  const names = new Set(kept.map(({ name }) => name))
+  const retained = message.messages.filter(
+    (inner, index) => index < last || !(isMapEntry(inner) && used.has(inner.name))
+  )
+  const names = new Set(retained.map(({ name }) => name))
   return {
     ...message,
     fields: message.fields.map(field => (names.has(entryName(field)) ? field : { ...field, entry: undefined })),
-    messages: kept.map(inner => foldEntries(inner, which))
+    messages: retained.map(inner => foldEntries(inner, which))
   }
 }
 

@@ -15,7 +15,7 @@ export interface UnpairedField {
   readonly side: keyof Pair<unknown>
   readonly field: Field
   /** The field is in a oneof of which the reader still has the name or a member. */
-  readonly isOneOfKept: boolean
+  readonly isOneOfRetained: boolean
 }
 
 export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
@@ -31,7 +31,7 @@ export const UNPAIRED_FIELD_RULES: readonly Rule<UnpairedField>[] = [
   },
   {
     rule: 'ONEOF_FIELD_REMOVED',
-    isBroken: ({ side, isOneOfKept }) => side === 'writer' && isOneOfKept,
+    isBroken: ({ side, isOneOfRetained }) => side === 'writer' && isOneOfRetained,
     text: (r, w) =>
       `is a oneof member that only the ${w} schema declares, so the ${r} schema reads the oneof as not set`
   }

@@ -32,13 +32,13 @@ export class Scope {
 
   constructor(
     types: ProtoTypes,
-    place: Pick<Scope, 'package' | 'fullName' | 'message'>,
+    location: Pick<Scope, 'package' | 'fullName' | 'message'>,
     scopes = new Map<ProtoMessage, Scope>()
   ) {
     this.#types = types
-    this.package = place.package
-    this.fullName = place.fullName
-    this.message = place.message
+    this.package = location.package
+    this.fullName = location.fullName
+    this.message = location.message
     this.#scopes = scopes
   }
 
@@ -71,14 +71,14 @@ export class Scope {
     return (this.message === null ? this.#types.file.messages : innerMessages(this.message)).map(message => ({
       name: message.name,
       isMapEntry: isMapEntry(message),
-      scope: this.of({ package: this.package, fullName: qualifiedName(this.fullName, message.name), message })
+      scope: this.forMessage({ package: this.package, fullName: qualifiedName(this.fullName, message.name), message })
     }))
   }
 
   /** The scope of another message of the same schema or its imports. */
-  of(place: Pick<Scope, 'package' | 'fullName'> & { readonly message: ProtoMessage }): Scope {
-    const scope = this.#scopes.get(place.message) ?? new Scope(this.#types, place, this.#scopes)
-    this.#scopes.set(place.message, scope)
+  forMessage(location: Pick<Scope, 'package' | 'fullName'> & { readonly message: ProtoMessage }): Scope {
+    const scope = this.#scopes.get(location.message) ?? new Scope(this.#types, location, this.#scopes)
+    this.#scopes.set(location.message, scope)
     return scope
   }
 

@@ -45,8 +45,8 @@ class Writer {
   file(): wkt.FileDescriptorProto {
     const { syntax, imports, package: scope, ...file } = this.#file
     const edition = wkt.Edition[`EDITION_${syntax}` as keyof typeof wkt.Edition] as wkt.Edition | undefined
-    const importsOf = (wanted: string): number[] =>
-      imports.flatMap(({ kind }, index) => (kind === wanted ? [index] : []))
+    const importsOf = (importKind: string): number[] =>
+      imports.flatMap(({ kind }, index) => (kind === importKind ? [index] : []))
     const parameter = (text: string): string => this.#types.qualify(text.replace(/^stream /, ''), scope)
     return create(wkt.FileDescriptorProtoSchema, {
       name: 'default',

@@ -84,8 +84,8 @@ test('patterns that would take long to compile are rejected, and are not compile
   expect(compilePattern('[a-z]{1000}'.repeat(21))).toBeNull()
   const patterns = new Patterns()
   // RE2 rejects these at once; they count all the same.
-  for (let n = 0; n < 11; n++) patterns.of(`(?=${n})a{19000}`)
-  expect(patterns.of('a')).toBeNull()
+  for (let n = 0; n < 11; n++) patterns.get(`(?=${n})a{19000}`)
+  expect(patterns.get('a')).toBeNull()
 })
 
 test('a wide schema validates, and exponential work ends at the limit', () => {
