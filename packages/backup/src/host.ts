@@ -1,5 +1,7 @@
 // What the caller of a backup or a restore provides: progress reporting, and the broker's code for cluster metadata.
+
 import type { Clock, Disk, Prng } from '@streambus/base'
+import type { PartitionId, SegmentName, SegmentSummary } from '@streambus/tiered-storage'
 
 /** Reports how many more bytes were processed. Throws to cancel the task. */
 export type OnBytes = (bytes: number) => void
@@ -11,23 +13,13 @@ export interface TaskHost {
 }
 
 /** The broker's metadata/remote-table.ts documents the fields of remote segments and remote logs. */
-interface RemoteSegment {
-  readonly baseOffset: number
-  readonly endOffset: number
-  readonly sequence: number
-  readonly nonce: number
-  readonly sizeBytes: number
-  readonly indexBytes: number
-  readonly maxTimestampMs: number
-  readonly lastEpoch: number
+interface RemoteSegment extends SegmentName, SegmentSummary {
   /** The stores of earlier clusters that hold the segment until the restored cluster has copied it. */
   readonly origin?: string
 }
 
-export interface PartitionRemoteLog {
+export interface PartitionRemoteLog extends PartitionId {
   readonly topic: string
-  readonly topicId: string
-  readonly index: number
   readonly log: {
     readonly startOffset: number
     readonly endOffset: number

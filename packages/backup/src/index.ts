@@ -3,21 +3,8 @@
 export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
 export { verifyLogDirs } from './directory/copy-logs.ts'
 export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
-export {
-  BackupUsageError,
-  CorruptBackupError,
-  type DiskSpace,
-  DiskSpaceError,
-  StoreUnreachableError,
-  TargetNotEmptyError
-} from './errors.ts'
-export {
-  type CopiedMetadata,
-  type PartitionRemoteLog,
-  type RestorePlan,
-  type RestorePlanner,
-  type TaskHost
-} from './host.ts'
+export { BackupUsageError, CorruptBackupError, StoreUnreachableError } from './errors.ts'
+export type { CopiedMetadata, PartitionRemoteLog, RestorePlan, RestorePlanner, TaskHost } from './host.ts'
 export {
   clusterIdOf,
   copySecure,
@@ -38,4 +25,4 @@ export {
 } from './restore/restore-cluster.ts'
 export { type SavedCluster } from './restore/saved-cluster.ts'
 export { savedDirectory } from './restore/saved-directory.ts'
-export { hasEnoughSpace, withBackupDirectory } from './target-directory.ts'
+export { withBackupDirectory } from './target-directory.ts'

@@ -50,11 +50,11 @@ function propertyOf(directory: string, name: string): string | null {
 }
 
 /**
- * Copies the secure directory from the first of `places` that has one; without it, clients would not trust a restored
+ * Copies the secure directory from the first of `parents` that has one; without it, clients would not trust a restored
  * broker. Keeps the file modes. Returns the number of bytes copied.
  */
-export function copySecure(from: string, to: string, places: readonly string[] = secureParentsOf(from)): number {
-  const source = places.map(directory => path.join(directory, SECURE_DIRECTORY)).find(each => fs.existsSync(each))
+export function copySecure(from: string, to: string, parents: readonly string[] = secureParentsOf(from)): number {
+  const source = parents.map(directory => path.join(directory, SECURE_DIRECTORY)).find(each => fs.existsSync(each))
   if (source === undefined) return 0
   const target = path.join(to, SECURE_DIRECTORY)
   makeDirectory(target, OWNER_ONLY_MODE)

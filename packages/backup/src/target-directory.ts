@@ -1,12 +1,23 @@
 // Checks and prepares the directories that a backup or a restore writes to, and empties them after a failure.
+
 import fs from 'node:fs'
 import path from 'node:path'
-import { BackupUsageError, type DiskSpace, DiskSpaceError, TargetNotEmptyError } from './errors.ts'
+import { formatBytes, shellWord } from '@streambus/admin/format'
+import { BackupUsageError } from './errors.ts'
 import { makeDirectory, OWNER_ONLY_MODE } from './files.ts'
 
 /** The default free-space threshold below which a broker rejects writes (`log.dir.free.refuse.bytes`). */
 const RESERVE_BYTES = 1024 ** 3
 const RESERVE_FRACTION = 0.05
+
+/** Sizes are in bytes. */
+interface DiskSpace {
+  readonly needed: number
+  readonly free: number
+  readonly total: number
+  /** The broker writes to the same disk. */
+  readonly isShared: boolean
+}
 
 /** Throws BackupUsageError if `target` is inside one of the log directories. */
 export function requireOutside(target: string, directories: readonly string[]): void {
@@ -16,19 +27,25 @@ export function requireOutside(target: string, directories: readonly string[]): 
 }
 
 /**
- * Throws DiskSpaceError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need not
- * exist yet.
+ * Throws BackupUsageError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need
+ * not exist yet.
  */
 export function requireDiskSpace(
   target: string,
   directories: readonly string[],
   needed: number = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
 ): void {
-  const place = nearestExistingPath(target)
-  const { bavail, blocks, bsize } = fs.statfsSync(place)
-  const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(place).dev)
+  const existing = nearestExistingPath(target)
+  const { bavail, blocks, bsize } = fs.statfsSync(existing)
+  const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(existing).dev)
   const space = { needed, free: bavail * bsize, total: blocks * bsize, isShared }
-  if (!hasEnoughSpace(space)) throw new DiskSpaceError(target, space)
+  if (!hasEnoughSpace(space))
+    throw new BackupUsageError(`not enough disk space for ${target}: ${describeShortage(space)}`)
+}
+
+export function describeShortage({ needed, free, isShared }: DiskSpace): string {
+  const reserve = isShared ? ', and the broker on the same disk needs a reserve' : ''
+  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${reserve}`
 }
 
 export function hasEnoughSpace({ needed, free, total, isShared }: DiskSpace): boolean {
@@ -51,7 +68,11 @@ function bytesIn(directory: string, depth = 2): number {
 }
 
 export function requireEmpty(targets: readonly string[]): void {
-  for (const target of targets) if (entriesOf(target).length > 0) throw new TargetNotEmptyError(target)
+  const target = targets.find(each => entriesOf(each).length > 0)
+  if (target === undefined) return
+  const move = `mv ${shellWord(target)} ${shellWord(`${target}.old`)}`
+  const remedy = `stop its broker and move it away (${move}), or choose another directory with --log-dirs`
+  throw new BackupUsageError(`${target} is not empty, and restore never overwrites data: ${remedy}`)
 }
 
 /** Runs a backup into `target`, which must be absent or empty. Removes a partial backup, so that it is never used. */

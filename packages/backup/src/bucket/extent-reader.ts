@@ -109,7 +109,7 @@ function requestsOf(key: string, parts: readonly Part[]): Request[] {
   return requests
 }
 
-/** A second request tells a corrupt extent from a corrupt response, and from a pack that is truncated after it. */
+/** A second request rules out a corrupt response, and a pack that is truncated only after the extent. */
 async function checked(store: ObjectStore, { extent, bytes, corruption }: Download): Promise<Buffer | StoreError> {
   if (corruption?.kind === 'not-found') return corruption
   if (corruption === null && crc32(bytes) === extent.crc) return bytes

@@ -43,13 +43,8 @@ export async function backupBroker(
     const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
     const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
     const clusterId = clusterIdOf(directories[0] as string) ?? ''
-    const manifest = {
-      createdAt,
-      clusterId,
-      ...copied,
-      logDirs,
-      ...(tieredPartitions.length > 0 && { tieredPartitions })
-    }
+    const tiered = tieredPartitions.length > 0 && { tieredPartitions }
+    const manifest = { createdAt, clusterId, ...copied, logDirs, ...tiered }
     writeManifest(target, manifest)
     return { manifest, damage }
   })

@@ -54,7 +54,7 @@ export class LogsCopy {
   readonly directories: readonly CopiedDirectory[]
   readonly #onBytes: OnBytes
   readonly #partitions = new Map<string, CopiedPartition>()
-  #small: readonly SmallFile[] = []
+  #smallFiles: readonly SmallFile[] = []
 
   constructor(directories: readonly CopiedDirectory[], onBytes: OnBytes) {
     this.directories = directories
@@ -71,7 +71,7 @@ export class LogsCopy {
    */
   async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
     // Read the checkpoints before the records, because a checkpoint that lags behind the log is harmless.
-    if (onlyTopic === undefined) this.#small = this.directories.flatMap(smallFilesOf)
+    if (onlyTopic === undefined) this.#smallFiles = this.directories.flatMap(smallFilesOf)
     const changes = new Map<CopiedPartition, Change>()
     // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
     while (await this.#refreshOnce(onlyTopic, changes));
@@ -93,7 +93,7 @@ export class LogsCopy {
       }
       bytes += copySecure(from, to) + (await copyMetadataState(from, to))
     }
-    for (const { path, content, mode } of this.#small) writeFile(path, content, mode)
+    for (const { path, content, mode } of this.#smallFiles) writeFile(path, content, mode)
     for (const { to } of this.directories) syncPath(to)
     return { partitions: mirrors.length, bytes: mirrors.reduce((sum, mirror) => sum + mirror.bytes, bytes) }
   }
@@ -179,22 +179,16 @@ async function copySnapshots(source: string, target: string): Promise<number> {
 
 /** Reads log directories completely, as `verify-log` does. Returns one message for each corruption. */
 export async function verifyLogDirs(directories: readonly string[], onBytes: OnBytes): Promise<string[]> {
-  const damage: string[] = []
+  const problems: string[] = []
   const finding = ({ severity, path, message }: Finding): void => {
-    if (severity === 'damage') damage.push(`${path}: ${message}`)
+    if (severity === 'damage') problems.push(`${path}: ${message}`)
   }
   const progress = async (bytes: number): Promise<void> => {
     onBytes(bytes)
     await setImmediate()
   }
-  for (const directory of directories) {
-    await verifyLogDirectory({
-      disk: nodeDisk,
-      directory,
-      noGaps: false,
-      isLive: false,
-      report: { finding, file() {}, progress }
-    })
-  }
-  return damage
+  const report = { finding, file() {}, progress }
+  for (const directory of directories)
+    await verifyLogDirectory({ disk: nodeDisk, directory, noGaps: false, isLive: false, report })
+  return problems
 }

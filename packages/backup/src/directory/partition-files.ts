@@ -59,11 +59,11 @@ function namesIn(directory: string): readonly string[] | null {
 
 /** Returns null if segments were replaced meanwhile, because the open files may then be inconsistent. */
 function openAll(directory: string, names: readonly string[]): readonly OpenFile[] | null {
-  const wanted = filesToCopy(names)
-  if (wanted === null) return null
+  const selected = filesToCopy(names)
+  if (selected === null) return null
   const files: OpenFile[] = []
   try {
-    for (const name of wanted) {
+    for (const name of selected) {
       const descriptor = fs.openSync(`${directory}/${name}`, 'r')
       files.push({ name, descriptor, sizeBytes: fs.fstatSync(descriptor).size })
     }

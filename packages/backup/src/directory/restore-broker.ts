@@ -8,7 +8,7 @@ import { namedDirectories } from '../log-directories.ts'
 import type { BrokerManifest } from '../manifest.ts'
 import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
 import { type CopiedDirectory, type CopyTotals, LogsCopy, verifyLogDirs } from './copy-logs.ts'
-import { keptRemoteLogs, requireStoreChoice } from './tiered-copy.ts'
+import { requireStoreChoice, restoredRemoteLogs } from './tiered-copy.ts'
 
 export interface BrokerRestoreOptions<Cluster> extends TaskHost {
   /** Comma-separated target directories. Default: the original paths. */
@@ -26,7 +26,7 @@ export interface RestoredBroker<Cluster> {
   readonly damage: readonly string[]
   readonly cluster: Cluster | null
   /** Null if only the local segments were restored, and tiering is disabled. */
-  readonly remote: Awaited<ReturnType<typeof keptRemoteLogs>>
+  readonly remote: Awaited<ReturnType<typeof restoredRemoteLogs>>
 }
 
 /** After a failure, the target directories are empty again. */
@@ -36,21 +36,16 @@ export async function restoreBroker<Cluster>(
   options: BrokerRestoreOptions<Cluster>
 ): Promise<RestoredBroker<Cluster>> {
   const targets = targetsOf(manifest, options.logDirs)
-  const copies = manifest.logDirs.map(({ name }, index) => ({
-    from: `${source}/${name}`,
-    to: targets[index] as string
-  }))
-  requireDiskSpace(
-    targets[0] as string,
-    copies.map(({ from }) => from)
-  )
+  const sources = manifest.logDirs.map(({ name }) => `${source}/${name}`)
+  const copies = sources.map((from, index) => ({ from, to: targets[index] as string }))
+  requireDiskSpace(targets[0] as string, sources)
   const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
   const restoring = options.withProgress(async onBytes => {
     const copy = new LogsCopy(copies, onBytes)
     await copy.refresh()
     const copied = await copy.finish()
     const damage = await verifyLogDirs(targets, onBytes)
-    const remote = await keptRemoteLogs({ directories: targets, url, metadata: options.metadata, onBytes })
+    const remote = await restoredRemoteLogs({ directories: targets, url, metadata: options.metadata, onBytes })
     const cluster = await options.detach(targets, remote?.logs).catch((error: unknown) => {
       // The metadata is unreadable. The broker prints the remedy on startup.
       damage.push(`metadata: ${(error as Error).message}`)
@@ -64,9 +59,8 @@ export async function restoreBroker<Cluster>(
 
 /** The metadata, which contains credentials, and meta.properties were rewritten with this process's umask. */
 function keepMetadataModes({ from, to }: CopiedDirectory): void {
-  for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy'].filter(each =>
-    fs.existsSync(`${from}/${each}`)
-  )) {
+  for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy']) {
+    if (!fs.existsSync(`${from}/${name}`)) continue
     const mode = modeOf(`${from}/${name}`)
     fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? OWNER_ONLY_MODE : 0o600))
     if (name === METADATA_DIRECTORY) restrictTree(`${to}/${name}`, mode)
@@ -74,12 +68,12 @@ function keepMetadataModes({ from, to }: CopiedDirectory): void {
 }
 
 /** One empty target per log directory in the backup. Throws BackupUsageError. */
-function targetsOf({ logDirs }: BrokerManifest, given: string | undefined): readonly string[] {
-  const targets = given === undefined ? logDirs.map(each => each.path) : namedDirectories(given)
+function targetsOf({ logDirs }: BrokerManifest, option: string | undefined): readonly string[] {
+  const targets = option === undefined ? logDirs.map(each => each.path) : namedDirectories(option)
   if (targets.length !== logDirs.length || new Set(targets).size !== targets.length) {
-    const places = logDirs.map(each => each.path).join(', ')
+    const paths = logDirs.map(each => each.path).join(', ')
     throw new BackupUsageError(
-      `--log-dirs: the backup has ${logDirs.length} log directories (${places}); specify the same number`
+      `--log-dirs: the backup has ${logDirs.length} log directories (${paths}); specify the same number`
     )
   }
   requireEmpty(targets)

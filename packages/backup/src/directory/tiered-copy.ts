@@ -30,10 +30,10 @@ export async function tieredPartitionsIn(
 }
 
 /** Resolves with the canonical --remote-storage-url. Rejects with BackupUsageError if it is missing or wrong. */
-export async function requireStoreChoice(manifest: BrokerManifest, given?: string): Promise<string | undefined> {
+export async function requireStoreChoice(manifest: BrokerManifest, url?: string): Promise<string | undefined> {
   const { tieredPartitions = [], clusterId } = manifest
-  if (given === NO_STORE || (given === undefined && tieredPartitions.length === 0)) return given
-  if (given !== undefined) return (await import('../bucket/adopt-remote-logs.ts')).requireStoreOf(given, clusterId)
+  if (url === NO_STORE || (url === undefined && tieredPartitions.length === 0)) return url
+  if (url !== undefined) return (await import('../bucket/adopt-remote-logs.ts')).requireStoreOf(url, clusterId)
   const remedy = `pass the broker's remote.storage.url as --remote-storage-url, or ${NO_STORE} to restore without them`
   throw new BackupUsageError(
     `the older records of ${tieredPartitions.length} tiered partitions are not in the backup: ${remedy}`
@@ -41,7 +41,7 @@ export async function requireStoreChoice(manifest: BrokerManifest, given?: strin
 }
 
 /** The remote logs that the restored broker keeps. Null: none, and tiering is disabled. */
-export async function keptRemoteLogs(
+export async function restoredRemoteLogs(
   options: ReconcileOptions
 ): Promise<(ReconciledRemoteLogs & { hadStore: boolean }) | null> {
   if (options.url === NO_STORE) return null

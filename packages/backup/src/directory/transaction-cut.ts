@@ -54,7 +54,7 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
     const replacements = await attemptCut(copy, states, clock)
     if (replacements === null) continue
     for (const replacement of replacements) replaceMarker(replacement)
-    return { abortOpenTransactions: onStep => abortOpenTransactions(copy, { states, clock, onStep }) }
+    return { abortOpenTransactions: onStep => abortOpenTransactions(copy, states, clock, onStep) }
   }
   const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
   throw new Error(
@@ -104,7 +104,7 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
   const replacements: Replacement[] = []
   let isCompacted = change === 'replaced'
   let nextOffset: number | undefined
-  for (const { bytes, ...place } of mirror.newBatches()) {
+  for (const { bytes, ...location } of mirror.newBatches()) {
     const baseOffset = readBaseOffset(bytes, 0)
     isCompacted ||= baseOffset !== (nextOffset ?? baseOffset)
     nextOffset = readLastOffset(bytes, 0) + 1
@@ -113,7 +113,7 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
     if (abort === null) continue
     // Compaction rewrites a marker to give it a delete horizon.
     isCompacted ||= abort.length !== bytes.length
-    replacements.push({ ...place, bytes: abort })
+    replacements.push({ ...location, bytes: abort })
   }
   return isCompacted && replacements.length > 0 ? null : replacements
 }
@@ -144,11 +144,7 @@ function replaceMarker({ path, position, bytes }: Replacement): void {
   fs.rmSync(path.replace(/\.log$/, '.txnindex'), { force: true })
 }
 
-function abortOpenTransactions(
-  copy: LogsCopy,
-  of: { states: TransactionStates; clock: Clock; onStep: () => void }
-): void {
-  const { states, clock, onStep } = of
+function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock: Clock, onStep: () => void): void {
   const timestamp = clock.wallMs()
   const recoveryPoints = new Map<string, number>(
     copy.directories.flatMap(({ to }) =>
@@ -161,12 +157,8 @@ function abortOpenTransactions(
     const { to: directory } = partition.mirror
     const fileMode = fs.readdirSync(directory).reduce((mode, name) => mode & modeOf(`${directory}/${name}`), 0o777)
     try {
-      const log = openOfflineLog({
-        disk: nodeDisk,
-        clock,
-        directory,
-        recoveryPoint: recoveryPoints.get(directory) ?? 0
-      })
+      const recoveryPoint = recoveryPoints.get(directory) ?? 0
+      const log = openOfflineLog({ disk: nodeDisk, clock, directory, recoveryPoint })
       endOpenTransactions(log, timestamp)
       for (const transactionalId of states.idsIn(partition)) {
         const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }

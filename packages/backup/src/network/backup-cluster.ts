@@ -87,8 +87,8 @@ function rethrowWithRemedy(error: unknown): never {
 }
 
 async function verify(backup: string, manifest: ClusterManifest, onBytes: OnBytes): Promise<void> {
-  const [damage] = await verifyLogs(savedDirectory(nodeDisk, backup, manifest), onBytes)
-  if (damage !== undefined) throw new CorruptBackupError(damage)
+  const [problem] = await verifyLogs(savedDirectory(nodeDisk, backup, manifest), onBytes)
+  if (problem !== undefined) throw new CorruptBackupError(problem)
 }
 
 /** The log directories of the bootstrap broker, if it runs on this machine. */

@@ -85,8 +85,8 @@ export class Copier {
 
   /** Removes the copies of all other partitions: their topics were deleted. */
   keepOnly(targets: readonly CopyTarget[]): void {
-    const kept = new Set(targets.map(({ copy }) => copy))
-    for (const copy of this.#copies.values()) if (!kept.has(copy)) copy.restartAt(0)
+    const needed = new Set(targets.map(({ copy }) => copy))
+    for (const copy of this.#copies.values()) if (!needed.has(copy)) copy.restartAt(0)
   }
 
   async #copy(targets: readonly CopyTarget[], hasFixedEnd: boolean): Promise<void> {
@@ -100,7 +100,9 @@ export class Copier {
           leaderId,
           requested.map(({ partition, copy }) => ({ partition, offset: copy.nextOffset, lastEpoch: copy.lastEpoch }))
         )
-        const hasMoved = results.map((fetched, at) => this.#take(requested[at] as CopyTarget, fetched, hasFixedEnd))
+        const hasMoved = results.map((fetched, at) =>
+          this.#applyFetch(requested[at] as CopyTarget, fetched, hasFixedEnd)
+        )
         const behind = requested.filter(each => this.#isBehind(each))
         if (behind.length === requested.length && !hasMoved.includes(true))
           throw new RetriableCutError(
@@ -117,7 +119,11 @@ export class Copier {
   }
 
   /** Applies one partition's fetch result. Returns whether the copy has changed. */
-  #take(target: CopyTarget, { batches, logStartOffset, highWatermark }: FetchResult, hasFixedEnd: boolean): boolean {
+  #applyFetch(
+    target: CopyTarget,
+    { batches, logStartOffset, highWatermark }: FetchResult,
+    hasFixedEnd: boolean
+  ): boolean {
     const { partition, copy } = target
     const { clock, onBytes } = this.#options
     const name = nameOf(partition)
@@ -143,7 +149,7 @@ export class Copier {
   #copyOf(partition: SourcePartition): PartitionCopy {
     const { disk, directory } = this.#options
     const path = `${directory}/${fileNameOf(partition.topic.topicId, partition.index)}`
-    const copy = this.#copies.get(path) ?? new PartitionCopy(disk, { path, name: nameOf(partition) })
+    const copy = this.#copies.get(path) ?? new PartitionCopy(disk, path, nameOf(partition))
     this.#copies.set(path, copy)
     return copy
   }

@@ -1,4 +1,4 @@
-// Copies a running cluster up to a consistent cut (see cut-protocol.ts), and retries while it makes progress.
+// Copies a running cluster up to a consistent cut (see cut/protocol.ts), and retries while it makes progress.
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'

@@ -49,7 +49,7 @@ export class PartitionCopy {
   /** The previous pass. If this one finds as many records up to its end, compaction has removed none of them. */
   #previous: { readonly nextOffset: number; readonly recordCount: number } | null = null
 
-  constructor(disk: Disk, { path, name }: { readonly path: string; readonly name: string }) {
+  constructor(disk: Disk, path: string, name: string) {
     this.#disk = disk
     this.#path = path
     this.#name = name

@@ -1,9 +1,9 @@
 // Turns a saved cluster into the log directories of the brokers of a new cluster.
-import type { Clock, Disk, Prng } from '@streambus/base'
+import type { Prng } from '@streambus/base'
 import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'
-import type { OnBytes, RestorePlan, RestorePlanner } from '../host.ts'
-import { restorePartition } from './restore-partition.ts'
+import type { RestorePlan, RestorePlanner } from '../host.ts'
+import { type RestorePartitionOptions, restorePartition } from './restore-partition.ts'
 import { nameOfLog, type SavedCluster } from './saved-cluster.ts'
 
 type Checkpoint = Parameters<LogDirectory['saveCheckpoints']>[0] extends Iterable<infer Row> ? Row : never
@@ -15,17 +15,13 @@ export interface PlanOptions<Plan extends RestorePlan> {
   readonly droppedUser?: string | undefined
 }
 
-export interface RestoreBrokersOptions {
+export interface RestoreBrokersOptions
+  extends Pick<RestorePartitionOptions, 'disk' | 'clock' | 'onBytes' | 'onSkipped'> {
   readonly saved: SavedCluster
-  readonly disk: Disk
-  readonly clock: Clock
   readonly prng: Prng
   readonly plan: RestorePlan
   /** The empty log directories of each broker that is restored here. */
   readonly logDirs: ReadonlyMap<number, readonly string[]>
-  readonly onBytes: OnBytes
-  /** See RestorePartitionOptions. */
-  readonly onSkipped?: ((damage: CorruptBackupError) => void) | undefined
 }
 
 /** The same arguments give the same plan on every machine. Throws CorruptBackupError. */

@@ -108,10 +108,10 @@ function layoutOf(saved: SavedCluster, options: ClusterRestoreOptions): Layout {
   }
   if (nodeId !== undefined && !brokerIds.includes(nodeId))
     throw new BackupUsageError(`--node-id ${nodeId}: the restored cluster has brokers ${brokerIds.join(', ')}`)
-  const here = nodeId === undefined ? brokerIds : [nodeId]
+  const localIds = nodeId === undefined ? brokerIds : [nodeId]
   const directoriesOf = (id: number): readonly string[] =>
-    here.length > 1 ? roots.map(root => `${root}/${id}`) : roots
-  return { brokerIds, roots, logDirs: new Map(here.map(id => [id, directoriesOf(id)])) }
+    localIds.length > 1 ? roots.map(root => `${root}/${id}`) : roots
+  return { brokerIds, roots, logDirs: new Map(localIds.map(id => [id, directoriesOf(id)])) }
 }
 
 /** `start --brokers N` runs the ids 1 to N. */

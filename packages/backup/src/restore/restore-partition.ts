@@ -18,7 +18,7 @@ export interface RestorePartitionOptions {
   readonly cutMs: number
   readonly onBytes: OnBytes
   /** Receives each offset range that cannot be read, whose offsets become a gap. Default: such a part is an error. */
-  readonly onSkipped?: ((damage: CorruptBackupError) => void) | undefined
+  readonly onSkipped?: ((error: CorruptBackupError) => void) | undefined
 }
 
 /** Resolves with the log end offset, when the logs are durable and closed. Rejects with CorruptBackupError. */

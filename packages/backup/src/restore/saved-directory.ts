@@ -50,16 +50,14 @@ async function readFile(
   const file = disk.open(path, { readOnly: true })
   try {
     let checksum = 0
-    for (let position = 0, wanted = READ_BYTES; position < saved.bytes; ) {
-      const buffer = Buffer.allocUnsafe(Math.min(wanted, saved.bytes - position))
+    for (let position = 0, readBytes = READ_BYTES; position < saved.bytes; ) {
+      const buffer = Buffer.allocUnsafe(Math.min(readBytes, saved.bytes - position))
       const read = buffer.subarray(0, file.read(buffer, position))
-      const batches = read.subarray(
-        0,
-        walkBatches(read, () => true)
-      )
+      const wholeBytes = walkBatches(read, () => true)
+      const batches = read.subarray(0, wholeBytes)
       if (batches.length === 0) {
-        wanted = read.length < HEADER_BYTES ? 0 : readSizeInBytes(read, 0)
-        if (wanted > buffer.length && position + wanted <= saved.bytes) continue
+        readBytes = read.length < HEADER_BYTES ? 0 : readSizeInBytes(read, 0)
+        if (readBytes > buffer.length && position + readBytes <= saved.bytes) continue
         throw new CorruptBackupError(`${path} has no complete batch at byte ${position}`)
       }
       checksum = crc32(batches, checksum)

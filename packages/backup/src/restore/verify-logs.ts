@@ -12,54 +12,37 @@ import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
 
 /** Resolves with a message for each missing or corrupt offset range. */
 export async function verifyLogs(saved: SavedCluster, onBytes: OnBytes): Promise<string[]> {
-  const damage: string[] = []
+  const problems: string[] = []
   const read = saved.open(saved.logs)
   for (const log of saved.logs) {
-    const order = new BatchOrder(log)
-    const countBefore = damage.length
+    const position = { nextOffset: 0, epoch: -1 }
+    const countBefore = problems.length
     await read(log, {
       onBatches(batches) {
-        const problem = order.problemIn(batches)
-        if (problem !== null) damage.push(`${nameOfLog(log)}: ${problem}`)
+        walkBatches(batches, (at, sizeBytes) => {
+          const problem = checkBatch(batches.subarray(at, at + sizeBytes), position, log)
+          if (problem !== null)
+            problems.push(`${nameOfLog(log)}: the batch at offset ${readBaseOffset(batches, at)} ${problem}`)
+          return problem === null
+        })
         onBytes(batches.length)
       },
-      onCorruption: ({ message }) => void damage.push(message)
+      onCorruption: ({ message }) => void problems.push(message)
     })
-    if (damage.length === countBefore && Math.max(order.nextOffset, log.startOffset) !== log.endOffset)
-      damage.push(`${nameOfLog(log)} does not end at offset ${log.endOffset}`)
+    if (problems.length === countBefore && Math.max(position.nextOffset, log.startOffset) !== log.endOffset)
+      problems.push(`${nameOfLog(log)} does not end at offset ${log.endOffset}`)
     onBytes(0)
   }
-  return damage
+  return problems
 }
 
-class BatchOrder {
-  nextOffset = 0
-  #epoch = -1
-  readonly #epochMax: number
-
-  constructor({ leaderEpoch }: SavedLog) {
-    this.#epochMax = leaderEpoch
-  }
-
-  /** The first problem of these batches; null: they are valid and follow the earlier ones. */
-  problemIn(batches: Buffer): string | null {
-    let problem: string | null = null
-    walkBatches(batches, (at, sizeBytes) => {
-      problem = this.#follow(batches.subarray(at, at + sizeBytes))
-      return problem === null
-    })
-    return problem
-  }
-
-  #follow(batch: Buffer): string | null {
-    const [baseOffset, epoch] = [readBaseOffset(batch, 0), readLeaderEpoch(batch, 0)]
-    if (computeCrc(batch, 0, batch.length) !== readCrc(batch, 0))
-      return `the batch at offset ${baseOffset} has a CRC mismatch`
-    if (baseOffset < this.nextOffset) return `the batch at offset ${baseOffset} follows offset ${this.nextOffset - 1}`
-    if (epoch < this.#epoch || epoch > this.#epochMax)
-      return `the batch at offset ${baseOffset} has leader epoch ${epoch}, which is out of order`
-    this.nextOffset = readLastOffset(batch, 0) + 1
-    this.#epoch = epoch
-    return null
-  }
+/** Checks that a batch is valid and follows `position`, which it then advances. Returns the problem, or null. */
+function checkBatch(batch: Buffer, position: { nextOffset: number; epoch: number }, log: SavedLog): string | null {
+  const [baseOffset, epoch] = [readBaseOffset(batch, 0), readLeaderEpoch(batch, 0)]
+  if (computeCrc(batch, 0, batch.length) !== readCrc(batch, 0)) return 'has a CRC mismatch'
+  if (baseOffset < position.nextOffset) return `follows offset ${position.nextOffset - 1}`
+  if (epoch < position.epoch || epoch > log.leaderEpoch) return `has leader epoch ${epoch}, which is out of order`
+  position.nextOffset = readLastOffset(batch, 0) + 1
+  position.epoch = epoch
+  return null
 }

@@ -24,8 +24,8 @@ const TARGET_OPTIONS = [
 /** Throws UsageError for an option that would have no effect. */
 export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
   const reject = (names: readonly (keyof RestoreOptions)[], why: string): void => {
-    const given = names.find(name => options[name] !== undefined)
-    if (given !== undefined) throw new UsageError(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
+    const option = names.find(name => options[name] !== undefined)
+    if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
   }
   if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
   if (source !== 'bucket') reject(['skipDamaged'], 'requires the URL of an object store')

@@ -153,8 +153,8 @@ function printSecurityNotes({ stdout }: Io, { plan, layout }: RestoredCluster<Cl
   if (plan.users.size > 0) stdout.line('users are restored, but clients authenticate only on SASL listeners')
   if (plan.hasAcls) stdout.line('ACLs are restored, but enforced only if you set authorizer.class.name again')
   if (!plan.users.has(ADMIN)) return
-  const places = startDirectories(layout).map(([first]) => first)
-  stdout.line(`first copy your saved ${SECURE_DIRECTORY} directory into ${places.join(' and ')}`)
+  const directories = startDirectories(layout).map(([first]) => first)
+  stdout.line(`first copy your saved ${SECURE_DIRECTORY} directory into ${directories.join(' and ')}`)
   stdout.line(
     `without it, --secure creates a new CA, and ${ADMIN} keeps the old password unless --drop-user ${ADMIN} is used`
   )

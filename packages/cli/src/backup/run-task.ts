@@ -1,16 +1,7 @@
 // Connects a backup or a restore to the terminal: the progress line, Ctrl-C, error messages and exit codes.
 
-import { formatBytes, shellWord } from '@streambus/admin/format'
 import { UnreachableError } from '@streambus/admin/monitoring'
-import {
-  BackupUsageError,
-  CorruptBackupError,
-  type DiskSpace,
-  DiskSpaceError,
-  StoreUnreachableError,
-  TargetNotEmptyError,
-  type TaskHost
-} from '@streambus/backup'
+import { BackupUsageError, CorruptBackupError, StoreUnreachableError, type TaskHost } from '@streambus/backup'
 import { CorruptDataError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -53,14 +44,5 @@ export function rethrowAsCliError(cause: unknown): never {
   if (cause instanceof BackupUsageError) throw new UsageError(cause.message, { cause })
   if (cause instanceof CorruptBackupError) throw new CorruptDataError(cause.message, { cause })
   if (cause instanceof StoreUnreachableError) throw new UnreachableError(cause.message, { cause })
-  if (cause instanceof DiskSpaceError) throw new UsageError(`${cause.message}: ${describeShortage(cause.space)}`)
-  if (!(cause instanceof TargetNotEmptyError)) throw cause
-  const move = `mv ${shellWord(cause.target)} ${shellWord(`${cause.target}.old`)}`
-  const remedy = `stop its broker and move it away (${move}), or choose another directory with --log-dirs`
-  throw new UsageError(`${cause.message}: ${remedy}`)
-}
-
-export function describeShortage({ needed, free, isShared }: DiskSpace): string {
-  const reserve = isShared ? ', and the broker on the same disk needs a reserve' : ''
-  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${reserve}`
+  throw cause
 }

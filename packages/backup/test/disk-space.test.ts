@@ -1,6 +1,5 @@
-import { hasEnoughSpace } from '@streambus/backup'
 import { expect, it } from 'vitest'
-import { describeShortage } from '../../src/backup/run-task.ts'
+import { describeShortage, hasEnoughSpace } from '../src/target-directory.ts'
 
 const GB = 1e9
 
