@@ -199,7 +199,7 @@ export class DownloadCache<T extends object> {
       else if (this.#evictFor(entry.download.sizeBytes)) void this.#load(entry)
       else break
     }
-    this.#plan()
+    this.#scheduleTick()
   }
 
   async #load(entry: Entry<T>): Promise<void> {
@@ -239,7 +239,7 @@ export class DownloadCache<T extends object> {
     this.#backingOff.add(entry)
   }
 
-  #plan(): void {
+  #scheduleTick(): void {
     if (this.#byId.size === 0 || this.#isStopped) return
     const { clock } = this.#options
     const delayMs = this.#queued.size + this.#backingOff.size > 0 ? POLL_MS : QUEUED_MS_MAX

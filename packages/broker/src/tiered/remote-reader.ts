@@ -1,24 +1,38 @@
-// Serves reads below the local log start from the cache of remote segments.
-import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
+// Serves reads below the local log start from the cache of remote segments. A search by timestamp or leader epoch
+// downloads only what the metadata and indexes cannot rule out.
+import {
+  forEachRecord,
+  isControl,
+  readBaseOffset,
+  readLastOffset,
+  readLeaderEpoch,
+  readMaxTimestamp,
+  walkBatches
+} from '@streambus/protocol/records'
 import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
-import type { SegmentChunk } from '@streambus/tiered-storage'
+import { abortedBatches, type SegmentChunk } from '@streambus/tiered-storage'
 import { type RemoteSegment, segmentIndexAt } from '../metadata/remote-table.ts'
-import type { RemoteBatches, RemoteRange, RemoteRead, RemoteTier } from '../replica/remote-tier.ts'
+import {
+  type RemoteBatches,
+  RemoteMiss,
+  type RemoteRange,
+  type RemoteRead,
+  type RemoteTier
+} from '../replica/remote-tier.ts'
 import { ReadAhead } from './read-ahead.ts'
 import { RemoteCounts } from './remote-counts.ts'
-import { RemoteSearch } from './remote-search.ts'
-import { type OpenSegment, SegmentCache, type SegmentCacheOptions } from './segment-cache.ts'
+import { chunksOf, type OpenSegment, SegmentCache, type SegmentCacheOptions, segmentsOf } from './segment-cache.ts'
+
+type BatchTest = (batches: Buffer, at: number) => boolean
 
 export class RemoteReader implements RemoteTier {
   readonly #cache: SegmentCache
   readonly #ahead: ReadAhead
-  readonly #search: RemoteSearch
   readonly #counts: RemoteCounts
 
   constructor(options: SegmentCacheOptions) {
     this.#cache = new SegmentCache(options)
     this.#ahead = new ReadAhead(this.#cache, options.clock)
-    this.#search = new RemoteSearch(this.#cache)
     this.#counts = new RemoteCounts(this.#cache)
   }
 
@@ -65,23 +79,80 @@ export class RemoteReader implements RemoteTier {
   }
 
   findTimestamp(range: RemoteRange, timestamp: number): TimestampOffset | null {
-    return this.#search.findTimestamp(range, timestamp)
+    const mayHave: BatchTest = (batches, at) => readMaxTimestamp(batches, at) >= timestamp
+    for (const segment of segmentsOf(range)) {
+      if (segment.maxTimestampMs < timestamp) continue
+      const open = this.#cache.open(range, segment)
+      for (const chunk of chunksOf(open)) {
+        if (chunk.maxTimestampMs < timestamp) continue
+        const found = this.#findRecord(open, chunk, mayHave, record => record.timestamp >= timestamp)
+        if (found !== null) return found
+      }
+    }
+    return null
   }
 
+  /** The maximum of a segment or chunk is only an upper bound if the range ends inside it. */
   findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null {
-    return this.#search.findMaxTimestamp(range, timestampMin)
+    let max = timestampMin - 1
+    const candidates = [...segmentsOf(range)].filter(segment => segment.maxTimestampMs > max)
+    for (const segment of newestFirst(candidates)) {
+      if (segment.maxTimestampMs <= max) break
+      const open = this.#cache.open(range, segment)
+      for (const chunk of newestFirst(chunksOf(open))) {
+        if (chunk.maxTimestampMs <= max) break
+        if (chunk.baseOffset >= range.startOffset && chunk.endOffset <= open.endOffset) max = chunk.maxTimestampMs
+        else {
+          const raise = ({ timestamp }: TimestampOffset): boolean => {
+            max = Math.max(max, timestamp)
+            return false
+          }
+          this.#findRecord(open, chunk, (batches, at) => readMaxTimestamp(batches, at) > max, raise)
+        }
+      }
+    }
+    return max < timestampMin ? null : this.findTimestamp(range, max)
   }
 
   findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null {
-    return this.#search.findUnread(range, withAborted)
+    for (const segment of segmentsOf(range)) {
+      const open = this.#cache.open(range, segment)
+      const isAborted = abortedBatches(withAborted ? [] : open.aborted)
+      const isVisible: BatchTest = (batches, at) => !isControl(batches, at) && !isAborted(batches, at)
+      for (const chunk of chunksOf(open)) {
+        if (chunk.records === (withAborted ? 0 : chunk.abortedRecords)) continue
+        const found = this.#findRecord(open, chunk, isVisible, () => true)
+        if (found !== null) return found
+      }
+    }
+    return null
   }
 
   epochAt(range: RemoteRange): number {
-    return this.#search.epochAt(range)
+    const offset = range.startOffset
+    const segment = range.segments[segmentIndexAt(range.segments, offset)] as RemoteSegment
+    if (segment.lastEpoch === 0) return 0
+    return this.#cache.open(range, segment).epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1
   }
 
   epochEnd(range: RemoteRange, epoch: number): EpochEnd | null {
-    return this.#search.epochEnd(range, epoch)
+    const { segments } = range
+    let low = 0
+    for (let high = segments.length; low < high; ) {
+      const middle = (low + high) >>> 1
+      if ((segments[middle] as RemoteSegment).lastEpoch <= epoch) low = middle + 1
+      else high = middle
+    }
+    let previous = segments[low - 1]?.lastEpoch ?? epoch
+    const fromOffset = Math.max(range.startOffset, segments[low]?.baseOffset ?? range.endOffset)
+    for (const segment of segmentsOf({ ...range, startOffset: fromOffset })) {
+      const open = this.#cache.open(range, segment)
+      for (const each of open.epochs.filter(({ startOffset }) => startOffset < open.endOffset)) {
+        if (each.epoch > epoch) return { epoch: previous, endOffset: Math.max(each.startOffset, range.startOffset) }
+        previous = each.epoch
+      }
+    }
+    return null
   }
 
   timestampNear(range: RemoteRange): number {
@@ -101,4 +172,45 @@ export class RemoteReader implements RemoteTier {
     const open = this.#cache.open(range, segments[segmentIndexAt(segments, startOffset)] as RemoteSegment)
     return { open, chunk: open.chunks.find(({ endOffset }) => endOffset > startOffset) as SegmentChunk }
   }
+
+  /** The chunk's first record inside the range that passes both tests. */
+  #findRecord(
+    open: OpenSegment,
+    chunk: SegmentChunk,
+    mayHave: BatchTest,
+    matches: (record: TimestampOffset) => boolean
+  ): TimestampOffset | null {
+    const { startOffset } = open.range
+    const cached = this.#cache.bytesFrom(open, chunk)
+    const batches = cached.subarray(0, chunk.sizeBytes)
+    let found: TimestampOffset | null = null
+    walkBatches(batches, (at, sizeBytes) => {
+      if (readBaseOffset(batches, at) >= open.endOffset) return false
+      if (readLastOffset(batches, at) < startOffset || !mayHave(batches, at)) return true
+      const leaderEpoch = readLeaderEpoch(batches, at)
+      visitRecords(batches.subarray(at, at + sizeBytes), ({ offset, timestamp }) => {
+        const record = { offset, timestamp, leaderEpoch }
+        if (offset >= startOffset && offset < open.endOffset && matches(record)) found = record
+        return found === null
+      })
+      return found === null
+    })
+    // A search that continues with another download starts over, and needs this chunk again.
+    if (found !== null && cached.length === batches.length) this.#cache.release(open, chunk)
+    return found
+  }
+}
+
+/** A batch with a valid CRC can still have records that cannot be decoded. */
+function visitRecords(batch: Buffer, visit: Parameters<typeof forEachRecord>[2]): void {
+  try {
+    forEachRecord(batch, {}, visit)
+  } catch (cause) {
+    const message = `the batch at offset ${readBaseOffset(batch, 0)} is invalid: ${(cause as Error).message}`
+    throw new RemoteMiss(new Error(message, { cause }), null)
+  }
+}
+
+function newestFirst<T extends { readonly maxTimestampMs: number }>(items: T[]): T[] {
+  return items.sort((a, b) => b.maxTimestampMs - a.maxTimestampMs)
 }

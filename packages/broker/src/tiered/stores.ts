@@ -1,4 +1,4 @@
-// Gives the broker its object store once that is proven to be the cluster's, and the stores that it was restored from.
+// Opens the cluster's object store and verifies its owner. Also opens the stores that the cluster was restored from.
 import type { Prng } from '@streambus/base'
 import {
   type ObjectStore,
@@ -185,7 +185,7 @@ export class Stores {
   }
 }
 
-/** All store ids of a cluster begin with its first, which tells them from those of a cluster with the same id. */
+/** All store ids of a cluster begin with its first, which separates two clusters with the same cluster id. */
 function lineageOf(storeId: string): string {
   return storeId.replace(/\..*/, '')
 }

@@ -139,8 +139,9 @@ export class Uploader {
     if (segment === null) return false
     onStored()
     const append = { kind: 'append', storeId: own.storeId, segment } as const
-    const isWanted = (): boolean => (gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote)
-    await this.#commits.commit(leadership, () => (isWanted() ? append : null))
+    const shouldCommit = (): boolean =>
+      gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote
+    await this.#commits.commit(leadership, () => (shouldCommit() ? append : null))
     // Only the remote log tells whether an attempt with an unknown outcome was committed.
     const last = replica.remote?.segments.at(-1)
     if (last?.sequence !== segment.sequence || last.nonce !== segment.nonce) return false

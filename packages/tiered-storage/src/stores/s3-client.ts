@@ -8,6 +8,7 @@ import { type HttpRequest, type HttpResponse, S3Http } from './s3-http.ts'
 import { parseEndpoint, type S3Location } from './store-url.ts'
 
 const DEFAULT_REGION = 'us-east-1'
+const METHODS = { put: 'PUT', get: 'GET', list: 'GET', delete: 'DELETE' } as const
 const CREDENTIALS_MS = 10_000
 
 export interface S3Options extends RequestOptions {
@@ -16,7 +17,7 @@ export interface S3Options extends RequestOptions {
   readonly ca?: Buffer | undefined
 }
 
-export interface S3Request extends HttpRequest {
+export interface S3Request extends Omit<HttpRequest, 'method'> {
   readonly operation: StoreOperation
   /** The key or prefix, for error messages. */
   readonly subject: string
@@ -49,7 +50,7 @@ export class S3Client {
   readonly #credentials: CredentialSource
   readonly #requests: Requests
   readonly #http: S3Http
-  readonly #isRegionGiven: boolean
+  readonly #isRegionConfigured: boolean
   #region: string
 
   /** Throws a `misconfigured` StoreError. */
@@ -63,7 +64,7 @@ export class S3Client {
     this.#clock = clock
     this.#endpoint =
       location.endpoint ?? (variable === undefined ? undefined : parseEndpoint(env[variable] ?? '', variable))
-    this.#isRegionGiven = Boolean(region)
+    this.#isRegionConfigured = Boolean(region)
     this.#region = region || DEFAULT_REGION
     this.#credentials = new CredentialSource(env, clock)
     this.#requests = new Requests(location.url, options)
@@ -91,7 +92,8 @@ export class S3Client {
     const { endpoint, path } = bucketAddress(this.#location.bucket, region, this.#endpoint)
     const target = { endpoint, region, credentials, operation, what, wallMs: this.#clock.wallMs() }
     const full = `${path}${request.path}`.replace(/^\?/, '/?')
-    const response = await this.#http.send(target, { ...request, path: full }, attempt, what).catch((error: Error) => {
+    const httpRequest = { ...request, method: METHODS[operation], path: full }
+    const response = await this.#http.send(target, httpRequest, attempt, what).catch((error: Error) => {
       throw networkError(error, target)
     })
     if (response.status < 300 && request.isExpected(response)) return response
@@ -102,7 +104,7 @@ export class S3Client {
   /** True: a retry can succeed, with the bucket's region or with new credentials. */
   #adaptTo(response: HttpResponse, usedRegion: string): boolean {
     if (errorCodeOf(response) === 'ExpiredToken') return this.#credentials.discard()
-    const region = this.#isRegionGiven ? undefined : otherRegionOf(response, usedRegion)
+    const region = this.#isRegionConfigured ? undefined : otherRegionOf(response, usedRegion)
     this.#region = region ?? this.#region
     return region !== undefined
   }

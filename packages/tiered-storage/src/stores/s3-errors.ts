@@ -71,15 +71,13 @@ export function responseError(response: HttpResponse, failed: FailedRequest): St
   const { what, region, endpoint } = failed
   const code = errorCodeOf(response)
   const describe = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
+  const misconfigured = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   const actual = otherRegionOf(response, region)
   if (actual !== undefined)
-    return new StoreError(
-      'misconfigured',
-      describe(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
-    )
+    return misconfigured(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
   const [kind, text] = BY_CODE.get(code ?? '') ?? []
   if (kind !== undefined) return new StoreError(kind, describe(text ?? ''))
-  if (code === 'RequestTimeTooSkewed') return new StoreError('misconfigured', describe(skewOf(response, failed.wallMs)))
+  if (code === 'RequestTimeTooSkewed') return misconfigured(skewOf(response, failed.wallMs))
   if (status === 503 || status === 429 || code === 'SlowDown')
     return new TransientError(describe('the store is throttling requests or is overloaded'), true)
   const detail = messageOf(response, failed)
@@ -89,37 +87,29 @@ export function responseError(response: HttpResponse, failed: FailedRequest): St
     return new TransientError(describe(`the store failed${detail}`))
   if (code === undefined) {
     const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
-    return new StoreError('misconfigured', describe(`${endpoint.origin} did not respond as an S3 API. ${remedy}`))
+    return misconfigured(`${endpoint.origin} did not respond as an S3 API. ${remedy}`)
   }
   if (status === 403 || status === 401)
     return new AccessDenied('denied', describe(`access is denied${detail}. Grant ${PERMISSIONS[failed.operation]}`))
-  return new StoreError(
-    'misconfigured',
-    describe(`the store rejected the request${detail}. Check the endpoint and bucket`)
-  )
+  return misconfigured(`the store rejected the request${detail}. Check the endpoint and bucket`)
 }
 
 export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: FailedRequest): StoreError {
   const code = error.code ?? error.message
   const describe = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
+  const misconfigured = (text: string): StoreError => new StoreError('misconfigured', describe(text))
   if (code === 'ERR_INVALID_CHAR')
     return new StoreError('misconfigured', `${what}: the credentials contain invalid characters`)
   if (code === 'ENOTFOUND')
     return new StoreError('unavailable', describe('is not in DNS. Check the endpoint and the region'))
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return new StoreError('misconfigured', describe('has a certificate for another host name. Check the endpoint'))
+    return misconfigured('has a certificate for another host name. Check the endpoint')
   if (/CERT|UNABLE_TO_VERIFY/.test(code))
-    return new StoreError(
-      'misconfigured',
-      describe('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE')
-    )
+    return misconfigured('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE')
   if (/wrong version number|packet length too long/.test(error.message))
-    return new StoreError('misconfigured', describe('does not use TLS. Check the scheme and port of the endpoint'))
+    return misconfigured('does not use TLS. Check the scheme and port of the endpoint')
   if (code.startsWith('HPE_'))
-    return new StoreError(
-      'misconfigured',
-      describe('did not respond with HTTP. Check the scheme and port of the endpoint')
-    )
+    return misconfigured('did not respond with HTTP. Check the scheme and port of the endpoint')
   const problem = code === 'ECONNRESET' || code === 'EPIPE' ? 'closed the connection' : 'is unreachable'
   return new TransientError(describe(`${problem}. Check the endpoint, and that the store is running`))
 }

@@ -36,7 +36,6 @@ class S3Store implements ObjectStore {
       await this.#client.send({
         ...this.#object(key),
         operation: 'put',
-        method: 'PUT',
         headers: { ...headers, ...extra },
         body: parts,
         isExpected: response => response.headers.etag !== undefined && errorCodeOf(response) === undefined
@@ -84,12 +83,7 @@ class S3Store implements ObjectStore {
     const work = async (): Promise<void> => {
       for (let key = remaining.pop(); key !== undefined && errors.length === 0; key = remaining.pop()) {
         try {
-          await this.#client.send({
-            ...this.#object(key),
-            operation: 'delete',
-            method: 'DELETE',
-            isExpected: isNotHtml
-          })
+          await this.#client.send({ ...this.#object(key), operation: 'delete', isExpected: isNotHtml })
         } catch (error) {
           if (!isKind(error, 'not-found')) errors.push(error)
         }
@@ -109,13 +103,7 @@ class S3Store implements ObjectStore {
 
   async #download(key: string, range: ByteRange | undefined): Promise<HttpResponse> {
     try {
-      return await this.#client.send({
-        ...this.#object(key),
-        operation: 'get',
-        method: 'GET',
-        range,
-        isExpected: isNotHtml
-      })
+      return await this.#client.send({ ...this.#object(key), operation: 'get', range, isExpected: isNotHtml })
     } catch (error) {
       if (!(error instanceof AccessDenied)) throw error
       // S3 also responds with 403 for a missing key, unless the caller may list the whole bucket.
@@ -141,7 +129,6 @@ class S3Store implements ObjectStore {
     const { body } = await this.#client.send({
       operation: 'list',
       subject: prefix === '' ? 'the objects' : prefix,
-      method: 'GET',
       path: `?${query.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&')}`,
       isExpected: response => response.body.includes('</ListBucketResult>')
     })

@@ -15,6 +15,7 @@ import {
   StoreError,
   segmentKey
 } from '@streambus/tiered-storage'
+import { recordCutExpiry } from '../../controller/remote-commands.ts'
 import { type RemoteLog, type RemoteSegment, segmentIndexAt } from '../../metadata/remote-table.ts'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
@@ -37,11 +38,8 @@ export class Collector {
   readonly #segments: UnlistedSegments
   readonly #packListings: ListingSchedule
   readonly #graceUntilMs: number
-  readonly #recordExpiry: () => Promise<void>
 
-  /** `recordExpiry` commits that the latest cut is no longer restorable, and rejects if that fails. */
-  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter, recordExpiry: () => Promise<void>) {
-    this.#recordExpiry = recordExpiry
+  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter) {
     this.#term = term
     this.#catalog = catalog
     this.#cutter = cutter
@@ -70,7 +68,7 @@ export class Collector {
         `${unknown} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
       )
     const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
-    await this.#delete(segments, key => this.#segments.deleted(key))
+    await this.#delete(segments, key => this.#segments.sizes.delete(key))
     const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)
     await this.#delete(packs, key => catalog.packDeleted(key))
   }
@@ -81,7 +79,11 @@ export class Collector {
     const settings = this.#term.settings()
     const isOver = settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
     if (!isOver || !this.#cutter.reset()) return null
-    await this.#recordExpiry()
+    const { controller, image, storeId } = this.#term
+    const { lastCutMs, isCutExpired = false } = image.remote.store ?? {}
+    if (lastCutMs === undefined || isCutExpired) return keys
+    const rejection = await recordCutExpiry(controller, storeId, lastCutMs)
+    if (rejection !== null) throw new Error(`the expiry of the last cut was not recorded: ${rejection.errorMessage}`)
     return keys
   }
 
@@ -106,7 +108,7 @@ export class Collector {
       if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
     }
     this.#packListings.listed(count)
-    for (const key of unseen.keys()) this.#cutter.vanished(key)
+    for (const key of unseen.keys()) this.#cutter.markPackLost(key)
     const [first] = unseen.keys()
     if (first === undefined) return
     const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
@@ -117,7 +119,7 @@ export class Collector {
   *#garbageSegments(): Generator<void, Map<string, number>> {
     const garbage = new Map<string, number>()
     for (const [key, sizeBytes] of this.#segments.sizes) {
-      const segment = this.#segments.dead(key)
+      const segment = this.#segments.unreferenced(key)
       const inProgress = this.#cutter.segments
       const isNeeded =
         segment === null ||
@@ -160,18 +162,14 @@ type Segment = PartitionId & SegmentName
 class UnlistedSegments {
   readonly #term: ControllerTerm
   readonly #listings: ListingSchedule
-  readonly #sizes = new Map<string, number>()
+  /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
+  readonly sizes = new Map<string, number>()
   /** The remote logs at the last refresh. They share their segments with the image. */
   #logs: readonly (PartitionId & { readonly log: RemoteLog })[] = []
 
   constructor(term: ControllerTerm) {
     this.#term = term
     this.#listings = new ListingSchedule(term.clock)
-  }
-
-  /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
-  get sizes(): ReadonlyMap<string, number> {
-    return this.#sizes
   }
 
   /** Rejects with StoreError. */
@@ -183,7 +181,7 @@ class UnlistedSegments {
     for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
       count++
       const segment = parseSegmentKey(key)
-      if (segment !== null && this.#listedFor(segment)?.nonce !== segment.nonce) this.#sizes.set(key, sizeBytes)
+      if (segment !== null && this.#listedFor(segment)?.nonce !== segment.nonce) this.sizes.set(key, sizeBytes)
     }
     this.#listings.listed(count)
   }
@@ -192,21 +190,17 @@ class UnlistedSegments {
    * Null unless the metadata can never list this object again. `isOrphan`: it never did, because another upload was
    * committed with its sequence.
    */
-  dead(key: string): (Segment & { readonly isOrphan: boolean }) | null {
+  unreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
     const { image } = this.#term
     const segment = parseSegmentKey(key) as Segment
     const listed = this.#listedFor(segment)
     if (listed?.nonce === segment.nonce) {
-      this.#sizes.delete(key)
+      this.sizes.delete(key)
       return null
     }
     const sequence = image.remote.logOf(segment.topicId, segment.index)?.sequence ?? 0
     const isDead = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
     return isDead ? { ...segment, isOrphan: listed !== undefined } : null
-  }
-
-  deleted(key: string): void {
-    this.#sizes.delete(key)
   }
 
   /** The listed segment that has the same base offset and sequence. */
@@ -225,7 +219,7 @@ class UnlistedSegments {
       for (const { baseOffset, sequence, nonce, sizeBytes, indexBytes, origin } of log.segments) {
         const segment = { topicId, index, baseOffset, sequence, nonce }
         if (origin === undefined && this.#listedFor(segment) === undefined)
-          this.#sizes.set(segmentKey(segment, segment), sizeBytes + indexBytes)
+          this.sizes.set(segmentKey(segment, segment), sizeBytes + indexBytes)
       }
       yield
     }

@@ -1,21 +1,17 @@
 // The continuous backup. The active controller periodically takes a cut (a consistent restore point of the cluster) and
 // garbage-collects the object store. Every broker serves the controller's backup RPCs.
-import type { Clock, Prng } from '@streambus/base'
+import type { Clock } from '@streambus/base'
 import { Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
-import type { ConfigValues } from '../../config/schema.ts'
-import type { Commands } from '../../controller/controller.ts'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
-import { recordCut, recordCutExpiry } from '../../controller/remote-commands.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import type { RemoteProbe } from '../remote-probe.ts'
 import type { OwnStore } from '../stores.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
 import { Collector } from './collector.ts'
 import type { CallBroker, ControllerTerm } from './controller-term.ts'
 import { CutCatalog } from './cut-catalog.ts'
-import { Cutter, type CutterOptions, UploadsBehindError } from './cutter.ts'
+import { Cutter, UploadsBehindError } from './cutter.ts'
 import { checkLeaders } from './read-ends.ts'
 
 const TICK_MS = 500
@@ -25,14 +21,12 @@ const RETRY_MS_MAX = 20_000
 /** Attempts fail during every startup and failover, so failures are reported only after this time. */
 const REPORT_AFTER_MS = 5_000
 
-export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<CutterOptions, 'settingsOf'> {
+export interface ContinuousBackupOptions
+  extends BackupSourceOptions,
+    Pick<ControllerTerm, 'prng' | 'probe' | 'settings' | 'settingsOf' | 'controller'> {
   readonly nodeId: number
-  readonly prng: Prng
-  readonly settings: () => ConfigValues
-  readonly probe: RemoteProbe
   readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
   readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
-  readonly controller: Pick<Commands, 'image' | 'execute'>
   readonly isActiveController: () => boolean
 }
 
@@ -63,7 +57,7 @@ export class ContinuousBackup {
     const { isActiveController, stores, probe, settings } = this.#options
     for (let failures = 0; !this.#sleeper.isStopped; await this.#sleeper.sleep(retryMs(failures))) {
       try {
-        if (isActiveController()) await this.#lead(this.#termOf(await stores.own()))
+        if (isActiveController()) await this.#runTerm(this.#termOf(await stores.own()))
         failures = 0
       } catch (error) {
         if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) continue
@@ -74,22 +68,11 @@ export class ContinuousBackup {
   }
 
   /** Runs the cuts and the collector. Resolves when the controller's term ends; the two loops may stop later. */
-  async #lead(term: ControllerTerm): Promise<void> {
-    const { controller, settingsOf } = this.#options
-    const record = async (atMs: number): Promise<void> => {
-      const rejection = await recordCut(controller, term.storeId, atMs)
-      if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
-    }
-    const recordExpiry = async (): Promise<void> => {
-      const { lastCutMs, isCutExpired = false } = term.image.remote.store ?? {}
-      if (lastCutMs === undefined || isCutExpired) return
-      const rejection = await recordCutExpiry(controller, term.storeId, lastCutMs)
-      if (rejection !== null) throw new Error(`the expiry of the last cut was not recorded: ${rejection.errorMessage}`)
-    }
+  async #runTerm(term: ControllerTerm): Promise<void> {
     const catalog = new CutCatalog(term, await listCuts(term.store))
-    const cutter = new Cutter({ term, catalog, settingsOf, record })
+    const cutter = new Cutter(term, catalog)
     void this.#takeCuts(term, cutter)
-    void this.#collect(term, new Collector(term, catalog, cutter, recordExpiry))
+    void this.#collect(term, new Collector(term, catalog, cutter))
     await this.#waitUntil(term, () => false)
   }
 
@@ -139,7 +122,7 @@ export class ContinuousBackup {
   }
 
   #termOf({ store, storeId }: OwnStore): ControllerTerm {
-    const { quorum, controller, isActiveController, peers, prng, probe, settings } = this.#options
+    const { quorum, controller, isActiveController, peers } = this.#options
     const { image } = controller
     const number = quorum.status.term
     let isOver = false
@@ -153,7 +136,7 @@ export class ContinuousBackup {
       if (!isCurrent()) throw new Error('this broker is no longer the active controller')
     }
     const call = this.#call.bind(this) as CallBroker
-    return { number, store, storeId, image, clock: peers.clock, prng, probe, settings, call, isCurrent, confirm }
+    return { ...this.#options, number, store, storeId, image, clock: peers.clock, call, isCurrent, confirm }
   }
 
   async #call(brokerId: number, name: keyof BackupRpcs, ...args: unknown[]): Promise<unknown> {

@@ -1,9 +1,12 @@
 // What the cuts and the collector share while one broker is the active controller of one store.
+
 import type { Clock, Prng } from '@streambus/base'
-import type { ObjectStore } from '@streambus/tiered-storage'
 import type { ConfigValues } from '../../config/schema.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+import type { TopicSettings } from '../../config/topic.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { RemoteProbe } from '../remote-probe.ts'
+import type { OwnStore } from '../stores.ts'
 import type { BackupRpcs } from './backup-source.ts'
 
 export type CallBroker = <Name extends keyof BackupRpcs>(
@@ -12,17 +15,17 @@ export type CallBroker = <Name extends keyof BackupRpcs>(
   ...args: Parameters<BackupRpcs[Name]>
 ) => Promise<Awaited<ReturnType<BackupRpcs[Name]>>>
 
-export interface ControllerTerm {
+export interface ControllerTerm extends OwnStore {
   /** Raft's term. */
   readonly number: number
-  readonly store: ObjectStore
-  readonly storeId: string
   readonly image: MetadataImage
   /** A clock with the cluster's wall time. */
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: RemoteProbe
   readonly settings: () => ConfigValues
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+  readonly controller: Pick<Commands, 'image' | 'execute'>
   /** Sends a backup RPC to any broker, including this one. Error messages name the broker. */
   readonly call: CallBroker
   /** False once this broker knows that the term is over. */

@@ -10,8 +10,7 @@ import {
   type ListedCut,
   packKey
 } from '@streambus/tiered-storage'
-import type { TopicSettings } from '../../config/topic.ts'
-import type { TopicImage } from '../../metadata/image.ts'
+import { recordCut } from '../../controller/remote-commands.ts'
 import { RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
@@ -30,14 +29,6 @@ const PACKS_PER_ROUND = 4
 const RANGES_PER_ROUND = 10_000
 const SLICE_MS = 5
 
-export interface CutterOptions {
-  readonly term: ControllerTerm
-  readonly catalog: CutCatalog
-  readonly settingsOf: (topic: TopicImage) => TopicSettings
-  /** Commits the time of the latest cut. Rejects if that fails. */
-  readonly record: (atMs: number) => Promise<void>
-}
-
 /** The attempt has used its time for uploads. The next one continues at once, with new ends. */
 export class UploadsBehindError extends Error {}
 
@@ -47,31 +38,29 @@ interface PendingCut extends ListedCut {
 }
 
 export class Cutter {
-  readonly #options: CutterOptions
+  readonly #term: ControllerTerm
+  readonly #catalog: CutCatalog
   readonly #recycler: PackRecycler
   /** By topic id and partition index. Null until the previous cut is read. */
   #backups: Map<string, PartitionBackup[]> | null = null
   /** A failed PUT may still take effect, so the same object is written until one succeeds. */
   #pendingCut: PendingCut | null = null
   #segments: SegmentRuns | null = null
-  readonly #uploading = new Set<string>()
-  readonly #vanished = new Set<string>()
+  /** The packs that are being uploaded. */
+  readonly uploading = new Set<string>()
+  readonly #lostPacks = new Set<string>()
   #uploadedBytes = 0
   #isTaking = false
 
-  constructor(options: CutterOptions) {
-    this.#options = options
-    this.#recycler = new PackRecycler(options.term, options.catalog)
+  constructor(term: ControllerTerm, catalog: CutCatalog) {
+    this.#term = term
+    this.#catalog = catalog
+    this.#recycler = new PackRecycler(term, catalog)
   }
 
   /** The remote segments that the cut in progress lists. */
   get segments(): SegmentRuns | null {
     return this.#segments
-  }
-
-  /** The packs that are being uploaded. */
-  get uploading(): ReadonlySet<string> {
-    return this.#uploading
   }
 
   /** The stored packs that the next cut would need. */
@@ -99,8 +88,8 @@ export class Cutter {
   }
 
   /** The next attempt uploads the ranges in this pack again. */
-  vanished(key: string): void {
-    this.#vanished.add(key)
+  markPackLost(key: string): void {
+    this.#lostPacks.add(key)
   }
 
   /** One attempt. Resolves with the monotonic time of the cut, once it is stored and recorded. */
@@ -112,16 +101,17 @@ export class Cutter {
   }
 
   async #take(): Promise<number> {
-    const { term, catalog, record } = this.#options
-    this.#backups ??= backupsOf(await catalog.readNewest())
+    const term = this.#term
+    this.#backups ??= backupsOf(await this.#catalog.readNewest())
     this.#pendingCut ??= await this.#prepare().finally(() => {
       this.#segments = null
     })
     const { key, parts, atMs, beganMs } = this.#pendingCut
     await term.confirm()
     await term.store.put(key, parts)
-    catalog.stored(key)
-    await record(atMs)
+    this.#catalog.stored(key)
+    const rejection = await recordCut(term.controller, term.storeId, atMs)
+    if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
     term.probe.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
     this.#pendingCut = null
     this.#uploadedBytes = 0
@@ -129,17 +119,14 @@ export class Cutter {
   }
 
   async #prepare(): Promise<PendingCut> {
-    const { term, catalog } = this.#options
+    const term = this.#term
     const { clock, image } = term
     const beganMs = clock.monotonicMs()
     const attemptId = randomUuid(term.prng)
     const ends = await readEnds({
       term,
       attemptId,
-      backupOf: partition => {
-        const { keptOffset, leaderEpoch } = this.#backupOf(partition)
-        return { keptOffset, lastEpoch: leaderEpoch }
-      },
+      backupOf: partition => this.#backupOf(partition),
       onMetadata: () => {
         this.#segments = segmentRunsOf(image.remote)
       }
@@ -148,10 +135,10 @@ export class Cutter {
     const byLeader = Map.groupBy(ends.partitions, ({ leaderId }) => leaderId)
     await allSettled(Array.from(byLeader.values(), led => this.#pack(led, attemptId, beganMs + PACKING_MS)))
     const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
-    const name = { sequence: catalog.nextSequence, term: term.number, atMs: cut.atMs }
+    const name = { sequence: this.#catalog.nextSequence, term: term.number, atMs: cut.atMs }
     const listed = { ...name, key: cutKey(name) }
     const parts = await slicedResult(clock, encodeCutInSteps(cut), SLICE_MS)
-    await slicedResult(clock, catalog.add(listed, cut), SLICE_MS)
+    await slicedResult(clock, this.#catalog.add(listed, cut), SLICE_MS)
     return { ...listed, parts, beganMs }
   }
 
@@ -163,12 +150,12 @@ export class Cutter {
   }
 
   *#plan(partitions: readonly PartitionWithEnd[]): Generator<void, void> {
-    const { settingsOf } = this.#options
+    const { settingsOf } = this.#term
     const topics = new Set(partitions.map(({ topic }) => topic))
     const compacted = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
     const topicIds = new Set(Array.from(topics, ({ id }) => id))
     for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
-    const packs = { vanished: this.#vanished, sparse: this.#recycler.choose(yield* this.packUses()) }
+    const packs = { vanished: this.#lostPacks, sparse: this.#recycler.choose(yield* this.packUses()) }
     for (const partition of partitions) {
       this.#backupOf(partition).plan(logStateOf(partition, compacted.has(partition.topic)), packs)
       yield
@@ -177,7 +164,7 @@ export class Cutter {
 
   /** Lets one leader upload what is missing of its partitions, in rounds. */
   async #pack(led: readonly PartitionWithEnd[], attemptId: string, untilMs: number): Promise<void> {
-    const { clock, isCurrent } = this.#options.term
+    const { clock, isCurrent } = this.#term
     const problems = new Map<PartitionSnapshot, string>()
     for (;;) {
       const behind = led.filter(partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition))
@@ -192,34 +179,34 @@ export class Cutter {
   }
 
   async #packRound(behind: readonly PartitionSnapshot[], attemptId: string, problems: Map<PartitionSnapshot, string>) {
-    const { term, catalog } = this.#options
+    const term = this.#term
     const { leaderId } = behind[0] as PartitionSnapshot
     // Long-lived extents are packed together, because merging an extent leaves dead bytes, which force a pack's
     // rewrite.
-    const wanted = behind
+    const planned = behind
       .flatMap(partition => this.#rangesOf(partition))
       .sort((a, b) => Number(b.isLongLived) - Number(a.isLongLived))
       .slice(0, RANGES_PER_ROUND)
-    const name = { sequence: catalog.nextSequence, term: term.number }
+    const name = { sequence: this.#catalog.nextSequence, term: term.number }
     const keys = Array.from({ length: PACKS_PER_ROUND }, () =>
       packKey(name, Buffer.from(term.prng.bytes(8)).toString('hex'))
     )
-    for (const key of keys) this.#uploading.add(key)
+    for (const key of keys) this.uploading.add(key)
     try {
-      const ranges = wanted.map(({ range }) => range)
+      const ranges = planned.map(({ range }) => range)
       await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
       for (const result of await this.#awaitRound(leaderId, keys[0] as string)) {
-        const own = wanted[result.range] as PlannedRange
+        const own = planned[result.range] as PlannedRange
         const problem = problems.get(own.partition) ?? this.#apply(own, result)
         if (problem !== null) problems.set(own.partition, problem)
       }
     } finally {
-      for (const key of keys) this.#uploading.delete(key)
+      for (const key of keys) this.uploading.delete(key)
     }
   }
 
   async #awaitRound(leader: number, id: string) {
-    const { call, isCurrent } = this.#options.term
+    const { call, isCurrent } = this.#term
     while (isCurrent()) {
       const results = await call(leader, 'awaitPacking', id)
       if (results !== null) return results
@@ -228,14 +215,14 @@ export class Cutter {
   }
 
   /** Returns the partition's problem, or null. */
-  #apply(wanted: PlannedRange, { extent, problem }: PackedRange): string | null {
-    const { partition, nextOffset } = wanted
+  #apply(planned: PlannedRange, { extent, problem }: PackedRange): string | null {
+    const { partition, nextOffset } = planned
     const backup = this.#backupOf(partition)
     if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
     if (extent === null) return problem?.message ?? ''
-    this.#options.catalog.packSizes.set(extent.key, extent.position + extent.length)
+    this.#catalog.packSizes.set(extent.key, extent.position + extent.length)
     this.#uploadedBytes += extent.length
-    wanted.nextOffset = extent.endOffset
+    planned.nextOffset = extent.endOffset
     if (backup.add(nextOffset, extent)) return null
     this.#backups?.get(partition.topic.id)?.splice(partition.index, 1, new PartitionBackup())
     return 'its replicas are compacted differently, so it is uploaded again'
@@ -252,7 +239,7 @@ export class Cutter {
   }
 
   *#cutOf({ atMs, brokerIds, records, partitions }: CutEnds): Generator<void, Cut> {
-    const { term, settingsOf } = this.#options
+    const { image, storeId, settingsOf } = this.#term
     const topics = Array.from(
       Map.groupBy(partitions, ({ topic }) => topic),
       ([topic, own]) => ({
@@ -264,7 +251,7 @@ export class Cutter {
     )
     yield
     const metadata = yield* new RecordCodec().encodeInSteps(records)
-    return { clusterId: term.image.clusterId, storeId: term.storeId, atMs, brokerIds, metadata, topics }
+    return { clusterId: image.clusterId, storeId, atMs, brokerIds, metadata, topics }
   }
 
   #savedOf(partition: PartitionWithEnd): CutPartition {

@@ -8,6 +8,7 @@ import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
+import type { PartitionBackup } from './partition-backup.ts'
 
 /** A broker that is slower would make the hold long. */
 const PING_MS = 1_000
@@ -34,7 +35,7 @@ export interface CutEnds {
 export interface ReadEndsOptions {
   readonly term: ControllerTerm
   readonly attemptId: string
-  readonly backupOf: (partition: PartitionSnapshot) => Pick<EndQuery, 'keptOffset' | 'lastEpoch'>
+  readonly backupOf: (partition: PartitionSnapshot) => PartitionBackup
   /** Called in the turn in which the cut's metadata is read. */
   readonly onMetadata: () => void
 }
@@ -127,7 +128,8 @@ async function pinEnds(
   const queryOf = (partition: PartitionSnapshot): EndQuery => {
     const { topic, index, leaderEpoch } = partition
     const committingProducerIds = pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
-    return { topicId: topic.id, index, leaderEpoch, committingProducerIds, ...backupOf(partition) }
+    const { keptOffset, leaderEpoch: lastEpoch } = backupOf(partition)
+    return { topicId: topic.id, index, leaderEpoch, committingProducerIds, keptOffset, lastEpoch }
   }
   const requests: Promise<PartitionWithEnd[]>[] = []
   for (const [leader, led] of Map.groupBy(partitions, partition => partition.leaderId)) {
