@@ -21,6 +21,7 @@ import {
   connectTimeoutError,
   httpPeerError,
   notKafkaError,
+  requestTimeoutError,
   tlsError,
   tlsPeerError,
   WireError
@@ -139,9 +140,10 @@ export class Connection {
     const clock = options.clock ?? nodeClock
     const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
     const startedMs = clock.monotonicMs()
-    const plain = await (options.dial?.() ?? dial(options.address, timeoutMs, clock))
+    const attempt = { address: options.address, timeoutMs, clock }
+    const plain = await (options.dial?.() ?? dial(attempt))
     const { tls = null, login = null } = options.security ?? {}
-    const socket = tls === null ? plain : await startTls(plain, tls, { address: options.address, timeoutMs, clock })
+    const socket = tls === null ? plain : await startTls(plain, tls, attempt)
     const connection = new Connection(socket, options)
     try {
       await connection.#negotiate(Math.max(1, timeoutMs - (clock.monotonicMs() - startedMs)))
@@ -286,14 +288,7 @@ export class Connection {
 
   #expire(correlationId: number, timeoutMs: number): void {
     const pending = this.#inFlight.abandon(correlationId)
-    const where = formatAddress(this.address)
-    pending?.reject(
-      new WireError(
-        'request-timeout',
-        this.address,
-        `the broker at ${where} did not respond to ${pending.api.name} within ${timeoutMs} ms; it may be overloaded, paused, or not a Kafka broker`
-      )
-    )
+    if (pending !== null) pending.reject(requestTimeoutError(this.address, pending.api.name, timeoutMs))
     if (this.#inFlight.waitingCount === 0) this.#idle()
   }
 
@@ -302,11 +297,8 @@ export class Connection {
     if (this.#isClosing) throw this.#closedError()
     if (this.#inFlight.count >= IN_FLIGHT_MAX) {
       const where = formatAddress(this.address)
-      throw new WireError(
-        'overloaded',
-        this.address,
-        `${where} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
-      )
+      const message = `${where} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
+      throw new WireError('overloaded', this.address, message)
     }
   }
 
@@ -348,19 +340,34 @@ function wrongProtocolError(chunk: Buffer, address: Address): WireError | null {
   return null
 }
 
-function dial(address: Address, timeoutMs: number, clock: Clock): Promise<net.Socket> {
+interface ConnectAttempt {
+  readonly address: Address
+  readonly timeoutMs: number
+  readonly clock: Clock
+}
+
+function dial(attempt: ConnectAttempt): Promise<net.Socket> {
+  const { host, port } = attempt.address
+  return connected(net.connect({ host, port, noDelay: true }), 'connect', attempt)
+}
+
+/** Waits for the TCP or the TLS handshake. Rejects with a WireError. */
+function connected(
+  socket: net.Socket,
+  event: 'connect' | 'secureConnect',
+  { address, timeoutMs, clock }: ConnectAttempt
+): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
-    const socket = net.connect({ host: address.host, port: address.port, noDelay: true })
     const timer = clock.after(timeoutMs, () => {
       socket.destroy()
       reject(connectTimeoutError(address, timeoutMs))
     })
     const onError = (error: NodeJS.ErrnoException): void => {
       timer.cancel()
-      reject(connectError(address, error))
+      reject(event === 'connect' ? connectError(address, error) : tlsError(address, error))
     }
     socket.once('error', onError)
-    socket.once('connect', () => {
+    socket.once(event, () => {
       timer.cancel()
       socket.off('error', onError)
       resolve(socket)
@@ -384,27 +391,8 @@ export function tlsOptionsOf(
 }
 
 /** Performs the TLS handshake. `node:tls` is loaded on first use. */
-async function startTls(
-  socket: net.Socket,
-  given: ClientTls,
-  { address, timeoutMs, clock }: { readonly address: Address; readonly timeoutMs: number; readonly clock: Clock }
-): Promise<net.Socket> {
+async function startTls(socket: net.Socket, settings: ClientTls, attempt: ConnectAttempt): Promise<net.Socket> {
   const { default: tls } = await import('node:tls')
-  return new Promise((resolve, reject) => {
-    const secured = tls.connect({ socket, host: address.host, ...tlsOptionsOf(given, address.host) })
-    const timer = clock.after(timeoutMs, () => {
-      secured.destroy()
-      reject(connectTimeoutError(address, timeoutMs))
-    })
-    const onError = (error: NodeJS.ErrnoException): void => {
-      timer.cancel()
-      reject(tlsError(address, error))
-    }
-    secured.once('error', onError)
-    secured.once('secureConnect', () => {
-      timer.cancel()
-      secured.off('error', onError)
-      resolve(secured)
-    })
-  })
+  const { host } = attempt.address
+  return connected(tls.connect({ socket, host, ...tlsOptionsOf(settings, host) }), 'secureConnect', attempt)
 }

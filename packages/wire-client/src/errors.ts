@@ -1,6 +1,5 @@
 // The errors of the wire client, with messages that say how to fix a failed connection.
-import type { Address } from './address.ts'
-import { formatAddress } from './address.ts'
+import { type Address, formatAddress } from './address.ts'
 
 /** The kind of a connection failure. The last eight are not retriable. */
 export type WireFailure =
@@ -56,57 +55,40 @@ export class WireError extends Error {
 /** Converts an error of `connect(2)` or the resolver into a WireError with a remedy. */
 export function connectError(address: Address, error: NodeJS.ErrnoException): WireError {
   const where = formatAddress(address)
-  switch (error.code ?? '') {
-    case 'ECONNREFUSED':
-      return new WireError(
-        'refused',
-        address,
-        `no broker listens on ${where} (connection refused); start one with \`streambus start\`, or set --bootstrap HOST:PORT`,
-        error
-      )
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return new WireError(
-        'unresolved',
-        address,
-        `the host name ${address.host} cannot be resolved (${error.code}); check the spelling and the DNS`,
-        error
-      )
-    default:
-      return new WireError(
-        'unreachable',
-        address,
-        `${where} cannot be reached (${error.code ?? error.message}); check address, route and firewall`,
-        error
-      )
+  const { code, message } = error
+  const fail = (failure: WireFailure, text: string): WireError => new WireError(failure, address, text, error)
+  if (code === 'ECONNREFUSED') {
+    const remedy = 'start one with `streambus start`, or set --bootstrap HOST:PORT'
+    return fail('refused', `no broker listens on ${where} (connection refused); ${remedy}`)
   }
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
+    const remedy = 'check the spelling and the DNS'
+    return fail('unresolved', `the host name ${address.host} cannot be resolved (${code}); ${remedy}`)
+  }
+  return fail('unreachable', `${where} cannot be reached (${code ?? message}); check address, route and firewall`)
 }
 
 /** The SYN got no reply: a firewall drops it, the host is down, or the backlog is full. */
 export function connectTimeoutError(address: Address, timeoutMs: number): WireError {
-  return new WireError(
-    'connect-timeout',
-    address,
-    `${formatAddress(address)} did not accept a connection within ${timeoutMs} ms; check address, route and firewall`
-  )
+  const problem = `did not accept a connection within ${timeoutMs} ms; check address, route and firewall`
+  return new WireError('connect-timeout', address, `${formatAddress(address)} ${problem}`)
+}
+
+export function requestTimeoutError(address: Address, api: string, timeoutMs: number): WireError {
+  const problem = `the broker at ${formatAddress(address)} did not respond to ${api} within ${timeoutMs} ms`
+  return new WireError('request-timeout', address, `${problem}; it may be overloaded, paused, or not a Kafka broker`)
 }
 
 /** Node's HTTP server responds to a Kafka frame with `HTTP/1.1 400 Bad Request`. */
 export function httpPeerError(address: Address): WireError {
-  return new WireError(
-    'http-peer',
-    address,
-    `${formatAddress(address)} is an HTTP port, possibly the admin port; use the Kafka port (default: 9092)`
-  )
+  const problem = 'is an HTTP port, possibly the admin port; use the Kafka port (default: 9092)'
+  return new WireError('http-peer', address, `${formatAddress(address)} ${problem}`)
 }
 
 /** A TLS server responds to a Kafka frame with an alert record. */
 export function tlsPeerError(address: Address): WireError {
-  return new WireError(
-    'tls-peer',
-    address,
-    `${formatAddress(address)} requires TLS: pass --command-config FILE, or -X security.protocol=SSL -X ssl.ca.location=ca.pem`
-  )
+  const problem = 'requires TLS: pass --command-config FILE, or -X security.protocol=SSL -X ssl.ca.location=ca.pem'
+  return new WireError('tls-peer', address, `${formatAddress(address)} ${problem}`)
 }
 
 /** SASL authentication failed. */
@@ -153,12 +135,8 @@ export function closedEarlyError(address: Address, cause?: unknown): WireError {
 
 /** The response violates the protocol, so the connection is unusable. */
 export function notKafkaError(address: Address, reason: string, cause?: unknown): WireError {
-  return new WireError(
-    'not-kafka',
-    address,
-    `${formatAddress(address)} does not speak the Kafka protocol as expected: ${reason}`,
-    cause
-  )
+  const problem = `does not speak the Kafka protocol as expected: ${reason}`
+  return new WireError('not-kafka', address, `${formatAddress(address)} ${problem}`, cause)
 }
 
 /** The broker at `via` is reachable, but the address that it advertises is not. */

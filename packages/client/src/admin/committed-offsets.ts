@@ -1,5 +1,5 @@
 // Reads the committed offsets of groups, and commits offsets for groups without members.
-import { Errors, errorByCode, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
+import { Errors, errorByCode, type OffsetFetchResponse, offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { fromCoordinators } from '../coordinators.ts'
@@ -39,32 +39,14 @@ async function fetchFrom(connection: Connection, groupIds: readonly string[]): P
   }
   const found: GroupOffsets[] = []
   for (const groupId of groupIds) {
-    const { topics, errorCode } = await connection.send(
-      offsetFetchApi,
-      { groupId, topics: null, groups: [] },
-      { version }
-    )
+    const request = { groupId, topics: null, groups: [] }
+    const { topics, errorCode } = await connection.send(offsetFetchApi, request, { version })
     found.push(groupOffsets(groupId, topics, errorCode))
   }
   return found
 }
 
-interface TopicCommit {
-  readonly name: string
-  readonly partitions: { partitionIndex: number; committedOffset: number; committedMetadata: string }[]
-}
-
-interface TopicOffsets {
-  readonly name: string
-  readonly partitions: readonly {
-    readonly partitionIndex: number
-    readonly committedOffset: number
-    readonly metadata: string | null
-    readonly errorCode: number
-  }[]
-}
-
-function groupOffsets(groupId: string, topics: readonly TopicOffsets[], errorCode: number): GroupOffsets {
+function groupOffsets(groupId: string, topics: OffsetFetchResponse['topics'], errorCode: number): GroupOffsets {
   check(`offsets of group ${groupId}`, { errorCode })
   const offsets: PartitionOffset[] = []
   for (const { name: topic, partitions } of topics) {
@@ -107,7 +89,7 @@ export async function commitOffsets(
 }
 
 /** Offsets in the form that OffsetCommit and TxnOffsetCommit take. */
-export function offsetsByTopic(offsets: readonly PartitionOffset[]): TopicCommit[] {
+export function offsetsByTopic(offsets: readonly PartitionOffset[]) {
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return [...topics].map(([name, partitions]) => ({
     name,

@@ -40,8 +40,6 @@ export async function setConfigs(
 ): Promise<void> {
   const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation: SET, value }))
   const resources = [{ resourceType: RESOURCE_TYPES[type], resourceName: name, configs }]
-  check(
-    `${type} ${name}`,
-    (await connection.send(incrementalAlterConfigsApi, { resources, validateOnly })).responses[0]
-  )
+  const { responses } = await connection.send(incrementalAlterConfigsApi, { resources, validateOnly })
+  check(`${type} ${name}`, responses[0])
 }

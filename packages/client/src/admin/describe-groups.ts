@@ -154,10 +154,8 @@ function fromConsumer(response: ConsumerResponse, coordinator: number): GroupDes
   }
 }
 
-function topicPartitions({
-  topicPartitions: all
-}: ConsumerResponse['members'][number]['assignment']): TopicPartitions[] {
-  return all.map(({ topicName, partitions }) => ({
+function topicPartitions(assignment: ConsumerResponse['members'][number]['assignment']): TopicPartitions[] {
+  return assignment.topicPartitions.map(({ topicName, partitions }) => ({
     topic: topicName,
     partitions: [...partitions].sort((a, b) => a - b)
   }))

@@ -1,7 +1,8 @@
 // Looks up offsets by timestamp, and log start and end offsets, from partition leaders.
 
-import { Errors, errorByCode, listOffsetsApi } from '@streambus/protocol'
-import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { Errors, listOffsetsApi } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { check } from '../check.ts'
 import type { MissingBrokers } from './missing-brokers.ts'
 
 /** Special timestamps of ListOffsets. */
@@ -23,7 +24,7 @@ export async function listOffsets(
     for (const [nodeId, partitions] of byLeader) {
       const responses = await send(cluster, nodeId, new Map([[topic, partitions]]), options)
       for (const { partition, errorCode, offset } of responses) {
-        if (errorCode !== 0) throw partitionError(topic, partition, errorCode)
+        check(`partition ${partition} of ${topic}`, { errorCode })
         offsets.set(partition, offset)
       }
     }
@@ -81,55 +82,49 @@ export class LogOffsets {
  */
 export function logOffsets(
   cluster: ClusterClient,
-  wanted: Partitions,
+  requested: Partitions,
   timestampMs: number,
   missing?: MissingBrokers
 ): Promise<LogOffsets> {
   return cluster.retry(async () => {
     const found = new LogOffsets()
-    if (wanted.size === 0) return found
-    const { topics } = await cluster.metadata([...wanted.keys()])
+    if (requested.size === 0) return found
+    const { topics } = await cluster.metadata([...requested.keys()])
     const partitions = topics.flatMap(({ name, partitions: all }) => {
-      const indexes = new Set(wanted.get(name ?? ''))
+      const indexes = new Set(requested.get(name ?? ''))
       return all.filter(each => indexes.has(each.partitionIndex)).map(each => ({ ...each, topic: name ?? '' }))
     })
     for (const [leaderId, led] of Map.groupBy(partitions, each => each.leaderId)) {
       const byTopic = [...Map.groupBy(led, each => each.topic)]
       const indexes = new Map(byTopic.map(([topic, own]) => [topic, own.map(each => each.partitionIndex)]))
-      const list = (): Promise<readonly Result[]> => send(cluster, leaderId, indexes, { timestampMs })
+      const list = () => send(cluster, leaderId, indexes, { timestampMs })
       if (leaderId < 0)
         missing?.add(led.flatMap(each => (each.offlineReplicas.length > 0 ? each.offlineReplicas : each.replicaNodes)))
       const results = leaderId < 0 ? null : await (missing?.request(leaderId, list) ?? list())
       if (results === null) for (const { topic, partitionIndex } of led) found.markUnavailable(topic, partitionIndex)
       for (const { topic, partition, errorCode, offset } of results ?? []) {
-        if (errorCode === 0) found.set(topic, partition, offset)
         // The topic was deleted between the two requests.
-        else if (errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) throw partitionError(topic, partition, errorCode)
+        if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) continue
+        check(`partition ${partition} of ${topic}`, { errorCode })
+        found.set(topic, partition, offset)
       }
     }
     return found
   })
 }
 
-interface Result {
-  readonly topic: string
-  readonly partition: number
-  readonly errorCode: number
-  readonly offset: number
-}
-
 /** One request to one leader. */
 async function send(
   cluster: ClusterClient,
   nodeId: number,
-  wanted: Partitions,
+  requested: Partitions,
   { timestampMs: timestamp, isCommitted = false }: { readonly timestampMs: number; readonly isCommitted?: boolean }
-): Promise<readonly Result[]> {
+) {
   const connection = await cluster.node(nodeId)
   const { topics } = await connection.send(listOffsetsApi, {
     replicaId: -1,
     isolationLevel: isCommitted ? 1 : 0,
-    topics: [...wanted].map(([name, indexes]) => ({
+    topics: [...requested].map(([name, indexes]) => ({
       name,
       partitions: indexes.map(partitionIndex => ({ partitionIndex, timestamp }))
     }))
@@ -137,8 +132,4 @@ async function send(
   return topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: partition, errorCode, offset }) => ({ topic, partition, errorCode, offset }))
   )
-}
-
-function partitionError(topic: string, partition: number, errorCode: number): BrokerError {
-  return new BrokerError(errorByCode(errorCode), `partition ${partition} of ${topic}`)
 }

@@ -1,5 +1,5 @@
 // Consumes partitions from all their leaders concurrently, and resumes after retriable errors.
-import { type ClusterClient, isRetriable, pauseMs, sleep } from '@streambus/wire-client'
+import { type ClusterClient, DEFAULT_RETRY, isRetriable, pauseMs, sleep } from '@streambus/wire-client'
 import { groupByLeader } from '../admin/list-offsets.ts'
 import { type Fetched, LeaderFetcher } from './leader-fetcher.ts'
 import type { Range } from './positions.ts'
@@ -33,7 +33,6 @@ export class CorruptPartitionsError extends Error {
   }
 }
 
-const BACKOFF = { totalMs: Number.POSITIVE_INFINITY, pauseMs: 50, pauseMsMax: 1000 }
 const LANE = 'fetch'
 
 export class Consumer {
@@ -62,7 +61,7 @@ export class Consumer {
         const isTimedOut = clock.monotonicMs() - this.#lastSuccessMs > retryTimeoutMs
         if (!isRetriable(error) || isTimedOut) throw error
         onRetry(error, this.#failures)
-        await sleep(clock, pauseMs(BACKOFF, this.#failures++))
+        await sleep(clock, pauseMs(DEFAULT_RETRY, this.#failures++))
         cluster.forget()
       }
     }
@@ -114,8 +113,8 @@ export class Consumer {
   async #deliver(fetcher: LeaderFetcher, part: Fetched): Promise<void> {
     const { topic, deliver, stopsAtEnd } = this.#options
     try {
-      const held = deliver(part)
-      if (held !== null) await held
+      const backPressure = deliver(part)
+      if (backPressure !== null) await backPressure
     } catch (error) {
       if (!(error instanceof CorruptBatchError)) throw error
       this.#corrupt.set(part.partition, error)

@@ -1,6 +1,6 @@
 /** Consumes the partitions that a group assigns to this member, and commits the processed offsets. */
 import type { Timer } from '@streambus/base'
-import { type ClusterClient, sleep } from '@streambus/wire-client'
+import { DEFAULT_RETRY, sleep } from '@streambus/wire-client'
 import { fetchCommitted } from '../admin/committed-offsets.ts'
 import { EARLIEST, LATEST, listOffsets } from '../admin/list-offsets.ts'
 import { Consumer, type ConsumerOptions } from './consumer.ts'
@@ -10,11 +10,8 @@ import { type Range, resolveRanges, type Start } from './positions.ts'
 
 type Deliver = ConsumerOptions['deliver']
 
-export interface GroupConsumerOptions
-  extends Pick<ConsumerOptions, 'stopsAtEnd' | 'isDone' | 'retryTimeoutMs' | 'onRetry'> {
-  readonly cluster: ClusterClient
+export interface GroupConsumerOptions extends Omit<ConsumerOptions, 'ranges' | 'deliver'> {
   readonly groupId: string
-  readonly topic: string
   /** All partitions of the topic. */
   readonly partitions: readonly number[]
   /** The start position for partitions without a committed offset. */
@@ -49,12 +46,9 @@ export class GroupConsumer {
 
   constructor(options: GroupConsumerOptions) {
     this.#options = options
-    const { cluster, groupId, topic, retryTimeoutMs } = options
     this.#member = new GroupMember({
-      cluster,
-      groupId,
-      topic,
-      retry: { totalMs: retryTimeoutMs, pauseMs: 50, pauseMsMax: 1000 },
+      ...options,
+      retry: { ...DEFAULT_RETRY, totalMs: options.retryTimeoutMs },
       onRebalance: () => {
         this.#isRebalancing = true
         this.#wake?.()
@@ -96,16 +90,11 @@ export class GroupConsumer {
   }
 
   async #read(ranges: ReadonlyMap<number, Range>): Promise<void> {
-    const { cluster, topic, stopsAtEnd, retryTimeoutMs, onRetry } = this.#options
-    const { isDone, interrupted, makeDeliver } = this.#options
+    const { cluster, isDone, interrupted, makeDeliver } = this.#options
     const deliver = makeDeliver(ranges)
     const consumer = new Consumer({
-      cluster,
-      topic,
+      ...this.#options,
       ranges,
-      stopsAtEnd,
-      retryTimeoutMs,
-      onRetry,
       isDone: () => isDone() || this.#isRebalancing,
       deliver: fetched => this.#deliver(deliver, fetched, ranges)
     })
@@ -142,26 +131,33 @@ export class GroupConsumer {
     }
     const missing = partitions.filter(partition => !this.#committed.has(partition) && !this.#starts.has(partition))
     if (missing.length > 0) {
-      const begun = await resolveRanges(cluster, topic, { start, partitions: missing })
-      for (const [partition, { next }] of begun) this.#starts.set(partition, next)
+      const resolved = await resolveRanges(cluster, topic, { start, partitions: missing })
+      for (const [partition, { next }] of resolved) this.#starts.set(partition, next)
     }
-    const firsts = await listOffsets(cluster, topic, { partitions, timestampMs: EARLIEST })
-    const lasts = await listOffsets(cluster, topic, { partitions, timestampMs: LATEST })
+    const startOffsets = await listOffsets(cluster, topic, { partitions, timestampMs: EARLIEST })
+    const endOffsets = await listOffsets(cluster, topic, { partitions, timestampMs: LATEST })
     return new Map(
       partitions.map(partition => {
-        const wanted = this.#committed.get(partition) ?? this.#starts.get(partition) ?? 0
-        const log = { first: firsts.get(partition) ?? 0, end: lasts.get(partition) ?? 0 }
-        return [partition, { next: this.#within(log, wanted, partition), end: this.#ends.get(partition)?.end ?? 0 }]
+        const position = this.#committed.get(partition) ?? this.#starts.get(partition) ?? 0
+        const log = { first: startOffsets.get(partition) ?? 0, end: endOffsets.get(partition) ?? 0 }
+        return [
+          partition,
+          { next: this.#resetIfOutOfRange(log, position, partition), end: this.#ends.get(partition)?.end ?? 0 }
+        ]
       })
     )
   }
 
   /** Resets an out-of-range offset to the log start, as after retention or a recreated topic. */
-  #within(log: { readonly first: number; readonly end: number }, wanted: number, partition: number): number {
-    if (wanted >= log.first && wanted <= log.end) return wanted
+  #resetIfOutOfRange(
+    log: { readonly first: number; readonly end: number },
+    position: number,
+    partition: number
+  ): number {
+    if (position >= log.first && position <= log.end) return position
     const { notice, topic } = this.#options
     notice(
-      `partition ${partition} of ${topic} has offsets ${log.first} … ${log.end}, but the group was at ${wanted}; resuming at ${log.first}`
+      `partition ${partition} of ${topic} has offsets ${log.first} … ${log.end}, but the group was at ${position}; resuming at ${log.first}`
     )
     return log.first
   }

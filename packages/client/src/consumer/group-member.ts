@@ -67,8 +67,8 @@ export class GroupMember {
   async join(): Promise<number[]> {
     this.#heartbeat?.cancel()
     for (;;) {
-      const joined = await this.#coordinate(connection => this.#join(connection))
-      const assignment = joined && (await this.#coordinate(connection => this.#sync(connection, joined)))
+      const joined = await this.#sendToCoordinator(connection => this.#join(connection))
+      const assignment = joined && (await this.#sendToCoordinator(connection => this.#sync(connection, joined)))
       if (!assignment) continue
       this.#scheduleHeartbeat()
       // An empty buffer is an empty assignment.
@@ -85,13 +85,13 @@ export class GroupMember {
     const partitions = [...offsets].map(([partitionIndex, committedOffset]) => {
       return { partitionIndex, committedOffset, committedMetadata: '' }
     })
-    return this.#coordinate(async connection => {
+    return this.#sendToCoordinator(async connection => {
       const version = Math.min(connection.requireVersion(offsetCommitApi), COMMIT_VERSION_MAX)
       const body = { ...this.#identity(), topics: [{ name: topic, partitions }] }
       const response = await connection.send(offsetCommitApi, body, { version })
       for (const { partitionIndex, errorCode } of response.topics.flatMap(each => each.partitions)) {
         // A commit during a rebalance is valid unless the coordinator rejects it.
-        if (REJOIN_ERRORS.has(errorCode)) return this.#lose(errorCode)
+        if (REJOIN_ERRORS.has(errorCode)) return this.#revokeAssignment(errorCode)
         check(`group ${groupId}, partition ${partitionIndex} of ${topic}`, { errorCode })
       }
       return true
@@ -108,9 +108,9 @@ export class GroupMember {
     try {
       // A separate connection, because a JoinGroup may be pending on the other one.
       const connection = await this.#connect('leave')
-      const isMany = connection.requireVersion(leaveGroupApi) >= LEAVE_MANY_VERSION
+      const isBatched = connection.requireVersion(leaveGroupApi) >= LEAVE_MANY_VERSION
       const members = [{ memberId, groupInstanceId: null }]
-      await connection.send(leaveGroupApi, isMany ? { groupId, members } : { groupId, memberId, members: [] })
+      await connection.send(leaveGroupApi, isBatched ? { groupId, members } : { groupId, memberId, members: [] })
     } catch {
       // The coordinator removes the member when its session times out.
     }
@@ -122,7 +122,7 @@ export class GroupMember {
     return cluster.node(this.#coordinatorId, lane)
   }
 
-  #coordinate<T>(send: (connection: Connection) => Promise<T>): Promise<T> {
+  #sendToCoordinator<T>(send: (connection: Connection) => Promise<T>): Promise<T> {
     const { cluster, retry } = this.#options
     return cluster.retry(async () => {
       try {
@@ -204,8 +204,8 @@ export class GroupMember {
       memberId,
       subscription: decodeSubscription(metadata)
     }))
-    const wanted = new Set(subscribers.flatMap(({ subscription }) => subscription.topics))
-    const { topics } = await this.#options.cluster.metadata([...wanted])
+    const subscribed = new Set(subscribers.flatMap(({ subscription }) => subscription.topics))
+    const { topics } = await this.#options.cluster.metadata([...subscribed])
     const counts = new Map(topics.map(({ name, partitions }) => [name ?? '', partitions.length]))
     return [...assign(protocolName as AssignorName, subscribers, counts)].map(([memberId, partitions]) => ({
       memberId,
@@ -220,13 +220,13 @@ export class GroupMember {
   }
 
   async #sendHeartbeat(generationId: number): Promise<void> {
-    const isOver = (): boolean => generationId !== this.#generationId || this.#isLeaving
+    const isStale = (): boolean => generationId !== this.#generationId || this.#isLeaving
     try {
       const connection = await this.#connect(LANE)
       const { errorCode } = await connection.send(heartbeatApi, this.#identity())
       if (errorCode === Errors.NOT_COORDINATOR.code) this.#coordinatorId = null
-      if (!isOver() && REJOIN_ERRORS.has(errorCode)) {
-        this.#lose(errorCode)
+      if (!isStale() && REJOIN_ERRORS.has(errorCode)) {
+        this.#revokeAssignment(errorCode)
         return
       }
     } catch {
@@ -234,10 +234,10 @@ export class GroupMember {
       this.#coordinatorId = null
       this.#options.cluster.forget()
     }
-    if (!isOver()) this.#scheduleHeartbeat()
+    if (!isStale()) this.#scheduleHeartbeat()
   }
 
-  #lose(errorCode: number): false {
+  #revokeAssignment(errorCode: number): false {
     if (errorCode === Errors.UNKNOWN_MEMBER_ID.code) this.#memberId = ''
     this.#heartbeat?.cancel()
     this.#options.onRebalance()

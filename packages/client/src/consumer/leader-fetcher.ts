@@ -56,7 +56,7 @@ export class LeaderFetcher {
   async next(): Promise<Result | null> {
     const requested = this.#prefetch ?? this.#fetch()
     if (requested === null) return null
-    const response = this.#take(await requested)
+    const response = this.#handleResponse(await requested)
     if (response.failure !== null) return response
     this.#prefetch = this.#fetch()
     // The next call awaits it; until then a rejection must not count as unhandled.
@@ -87,7 +87,7 @@ export class LeaderFetcher {
     })
   }
 
-  #take(response: FetchResponse): Result {
+  #handleResponse(response: FetchResponse): Result {
     if (response.errorCode !== 0) throw new BrokerError(errorByCode(response.errorCode), `topic ${this.#options.topic}`)
     const fetched: Fetched[] = []
     let failure: Error | null = null

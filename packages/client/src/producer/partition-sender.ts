@@ -126,13 +126,9 @@ export class PartitionSender {
     // The batch was written, but its first response was lost.
     if (errorCode === Errors.DUPLICATE_SEQUENCE_NUMBER.code) return -1
     const what = `partition ${partition} of ${topic} rejected ${batch.recordCount} records, ${batch.sizeBytes} bytes`
-    const [first] = response.recordErrors
-    const detail = response.errorMessage ?? (first === undefined ? null : first.batchIndexErrorMessage)
-    throw new BrokerError(
-      errorByCode(errorCode),
-      what,
-      errorCode === Errors.MESSAGE_TOO_LARGE.code ? tooLarge(batch) : detail
-    )
+    const detail = response.errorMessage ?? response.recordErrors[0]?.batchIndexErrorMessage
+    const isTooLarge = errorCode === Errors.MESSAGE_TOO_LARGE.code
+    throw new BrokerError(errorByCode(errorCode), what, isTooLarge ? tooLarge(batch) : detail)
   }
 
   #succeed(batch: SealedBatch, baseOffset: number): void {

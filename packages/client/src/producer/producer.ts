@@ -110,9 +110,9 @@ export class Producer {
   append(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): void {
     this.#throwIfFatal()
     const { partitionCount, batchBytes } = this.#options
-    const given = this.#givenPartition(extras)
-    const isSticky = given === null && key === null
-    const partition = isSticky ? this.#currentPartition : (given ?? partitionForKey(key as Buffer, partitionCount))
+    const explicit = this.#explicitPartition(extras)
+    const isSticky = explicit === null && key === null
+    const partition = isSticky ? this.#currentPartition : (explicit ?? partitionForKey(key as Buffer, partitionCount))
     const writer = this.#writerOf(partition)
     // Two records that each fit the limit must not form a batch that exceeds it.
     if (writer.recordCount > 0 && writer.sizeWith(key, value, extras) > batchBytes) this.#seal(partition, writer)
@@ -126,14 +126,14 @@ export class Producer {
 
   /** Resolves when the producer is no longer full. Rejects with its fatal error. */
   async drained(): Promise<void> {
-    while (this.isFull && this.#fatal === null) await this.#change()
+    while (this.isFull && this.#fatal === null) await this.#nextProgress()
     this.#throwIfFatal()
   }
 
   /** Sends all open batches and waits for their acknowledgements. Rejects with the producer's fatal error. */
   async flush(): Promise<void> {
     this.#sealAll()
-    while (this.#unackedBytes > 0 && this.#fatal === null) await this.#change()
+    while (this.#unackedBytes > 0 && this.#fatal === null) await this.#nextProgress()
     this.#deadline?.cancel()
     this.#throwIfFatal()
   }
@@ -147,7 +147,7 @@ export class Producer {
     for (const sender of this.#senders.values()) sender.disableRetries()
   }
 
-  #givenPartition(extras: RecordExtras | undefined): number | null {
+  #explicitPartition(extras: RecordExtras | undefined): number | null {
     const { partition: fixed, partitionCount, topic } = this.#options
     const partition = fixed ?? extras?.partition ?? null
     if (partition === null || partition < partitionCount) return partition
@@ -156,7 +156,7 @@ export class Producer {
     )
   }
 
-  #change(): Promise<void> {
+  #nextProgress(): Promise<void> {
     this.#wake ??= Promise.withResolvers()
     return this.#wake.promise
   }
@@ -191,15 +191,9 @@ export class Producer {
   #senderOf(partition: number): PartitionSender {
     const known = this.#senders.get(partition)
     if (known !== undefined) return known
-    const { cluster, topic, acks, timeoutMs, retryTimeoutMs, onRetry } = this.#options
     const sender = new PartitionSender({
-      cluster,
-      topic,
+      ...this.#options,
       partition,
-      acks,
-      timeoutMs,
-      retryTimeoutMs,
-      onRetry,
       onDone: (batch, baseOffset) => this.#done(partition, batch, baseOffset),
       onFatal: error => this.#fail(error)
     })

@@ -12,7 +12,7 @@ const BACKOFF_MAX_SETTING = 'share.retry.backoff.max.ms'
 /** The broker's default for share.retry.backoff.max.ms. */
 const BACKOFF_MAX_MS = 300_000
 
-export interface WantedSetting {
+export interface GroupSetting {
   readonly name: string
   readonly value: string
   /** The queue option that requires the setting. Null for a default, which does not override the group's own value. */
@@ -20,33 +20,33 @@ export interface WantedSetting {
 }
 
 /** Throws TypeError and RangeError. */
-export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'>): WantedSetting[] {
-  const settings: WantedSetting[] = []
-  const want = (option: string | null, name: string, value: string | number | boolean): void =>
+export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'>): GroupSetting[] {
+  const settings: GroupSetting[] = []
+  const add = (option: string | null, name: string, value: string | number | boolean): void =>
     void settings.push({ option, name, value: String(value) })
   const { attempts, backoff, backoffMax, ordered, delays, deadLetter, lockDuration } = options
-  want(null, RESET_SETTING, 'earliest')
-  if (attempts !== undefined) want('attempts', 'share.delivery.count.limit', integerOf('attempts', attempts, 2))
+  add(null, RESET_SETTING, 'earliest')
+  if (attempts !== undefined) add('attempts', 'share.delivery.count.limit', integerOf('attempts', attempts, 2))
   if (lockDuration !== undefined) {
-    want('lockDuration', 'share.record.lock.duration.ms', millisecondsOf('lockDuration', lockDuration, DELAY_MS_MAX))
+    add('lockDuration', 'share.record.lock.duration.ms', millisecondsOf('lockDuration', lockDuration, DELAY_MS_MAX))
   }
   const backoffMs = backoff === undefined ? null : millisecondsOf('backoff', backoff, DELAY_MS_MAX)
-  if (backoffMs !== null) want('backoff', BACKOFF_SETTING, backoffMs)
+  if (backoffMs !== null) add('backoff', BACKOFF_SETTING, backoffMs)
   if (backoffMax !== undefined) {
-    want('backoffMax', BACKOFF_MAX_SETTING, millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
-  } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) want(null, BACKOFF_MAX_SETTING, backoffMs)
-  if (ordered !== undefined) want('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
-  if (delays !== undefined) want('delays', DELAY_SETTING, booleanOf('delays', delays))
-  if (deadLetter === false) want('deadLetter', DEAD_LETTER_SETTING, '')
+    add('backoffMax', BACKOFF_MAX_SETTING, millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
+  } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) add(null, BACKOFF_MAX_SETTING, backoffMs)
+  if (ordered !== undefined) add('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
+  if (delays !== undefined) add('delays', DELAY_SETTING, booleanOf('delays', delays))
+  if (deadLetter === false) add('deadLetter', DEAD_LETTER_SETTING, '')
   else if (deadLetter !== undefined) {
-    want('deadLetter', DEAD_LETTER_SETTING, deadLetter === true ? `dlq.${queue}` : textOf('deadLetter', deadLetter))
-    want(null, 'errors.deadletterqueue.copy.record.enable', true)
+    add('deadLetter', DEAD_LETTER_SETTING, deadLetter === true ? `dlq.${queue}` : textOf('deadLetter', deadLetter))
+    add(null, 'errors.deadletterqueue.copy.record.enable', true)
   }
   return settings
 }
 
 /** Whether the broker has the setting, and the queue may replace its current value. */
-export function isWanted({ name, option }: WantedSetting, current: Configs): boolean {
+export function shouldApply({ name, option }: GroupSetting, current: Configs): boolean {
   const entry = current.get(name)
   if (entry === undefined) return false
   if (option !== null || !entry.isOwn) return true
@@ -56,6 +56,6 @@ export function isWanted({ name, option }: WantedSetting, current: Configs): boo
 }
 
 /** Whether the value turns a feature off, which is also how a broker without the feature behaves. */
-export function isOff({ value }: WantedSetting): boolean {
+export function isOff({ value }: GroupSetting): boolean {
   return ['', '0', 'false'].includes(value)
 }

@@ -25,7 +25,7 @@ export interface JobRunnerOptions<Data> {
 }
 
 const PREFETCH = 256
-/** Prefetched jobs are given back once one has waited this long. It is also the interval of that check. */
+/** Prefetched jobs are released once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
 /** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
 const REDELIVERY_PAUSE_MS = 1000
@@ -69,15 +69,15 @@ export class JobRunner<Data> {
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
     // A crash costs each waiting job an attempt, so only a first attempt may wait.
-    const isUnwanted = this.#state === 'draining' || (isRedelivery && !hasSlot)
-    if (this.#state === 'aborted' || (isUnwanted && delivery.canGiveBack)) return this.#giveBack(delivery)
+    const shouldRelease = this.#state === 'draining' || (isRedelivery && !hasSlot)
+    if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
     this.#waiting.set(delivery, nowMs)
     if (hasSlot) void this.#runSlot()
   }
 
   lose(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
-    if (this.#waiting.has(delivery)) return this.#giveBack(delivery)
+    if (this.#waiting.has(delivery)) return this.#releaseUnstarted(delivery)
     const job = this.#running.get(delivery)
     if (job === undefined) return
     this.#lost.add(delivery)
@@ -90,17 +90,17 @@ export class JobRunner<Data> {
     if (this.#slots > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
   }
 
-  /** From now on, starts only the jobs that cannot be given back without using an attempt. */
+  /** From now on, starts only the jobs that cannot be released without using an attempt. */
   drain(): void {
     if (this.#state === 'running') this.#state = 'draining'
-    this.#giveBackWaiting()
+    this.#releaseWaiting()
   }
 
   /** Aborts the running jobs' signals and starts no more jobs. */
   abort(reason: Error): void {
     this.#state = 'aborted'
     this.#timer.cancel()
-    for (const delivery of this.#waiting.keys()) this.#giveBack(delivery)
+    for (const delivery of this.#waiting.keys()) this.#releaseUnstarted(delivery)
     for (const job of this.#running.values()) RunningJob.abort(job, reason)
   }
 
@@ -163,14 +163,14 @@ export class JobRunner<Data> {
     const [oldestMs] = this.#waiting.values()
     if (oldestMs === undefined || clock.monotonicMs() - oldestMs < STALL_MS) return
     this.#prefetch.reset()
-    this.#giveBackWaiting()
+    this.#releaseWaiting()
   }
 
-  #giveBackWaiting(): void {
-    for (const delivery of this.#waiting.keys()) if (delivery.canGiveBack) this.#giveBack(delivery)
+  #releaseWaiting(): void {
+    for (const delivery of this.#waiting.keys()) if (delivery.canGiveBack) this.#releaseUnstarted(delivery)
   }
 
-  #giveBack(delivery: Delivery): void {
+  #releaseUnstarted(delivery: Delivery): void {
     this.#waiting.delete(delivery)
     void delivery.acknowledge('unstarted')
   }

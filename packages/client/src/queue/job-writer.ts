@@ -27,7 +27,7 @@ export class JobWriter {
   #routing: PendingJob[] = []
   #isRouting = false
   #isAborted = false
-  #turn = nodePrng.u32()
+  #roundRobinIndex = nodePrng.u32()
   #metadataMs = CLOCK.monotonicMs()
   #unsettled = 0
   #onSettled: (() => void) | null = null
@@ -120,8 +120,8 @@ export class JobWriter {
     const online = partitions.filter(({ leaderId }) => leaderId >= 0)
     const choices = online.length > 0 ? online : partitions
     for (const [index, job] of jobs.entries()) {
-      if (index % RUN_LENGTH === 0) this.#turn++
-      const { partitionIndex } = choices[this.#turn % choices.length] as PartitionMetadata
+      if (index % RUN_LENGTH === 0) this.#roundRobinIndex++
+      const { partitionIndex } = choices[this.#roundRobinIndex % choices.length] as PartitionMetadata
       this.#writerOf(job.key === null ? partitionIndex : partitionForKey(job.key, partitions.length)).push(job)
     }
   }

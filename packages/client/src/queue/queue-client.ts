@@ -88,9 +88,9 @@ export function isTransient(error: unknown): boolean {
 
 function tlsOf(tls: ConnectionOptions['tls']): ClientTls | null {
   if (tls === undefined || tls === false) return null
-  const given = tls === true ? {} : tls
-  checkNames('tls', given, ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized'])
-  const { rejectUnauthorized, ...material } = given
+  const options = tls === true ? {} : tls
+  checkNames('tls', options, ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized'])
+  const { rejectUnauthorized, ...material } = options
   const texts = Object.entries(material).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value instanceof Uint8Array ? Buffer.from(value).toString() : value] as const]
   )

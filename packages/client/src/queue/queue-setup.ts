@@ -13,10 +13,10 @@ import { isDenied } from './explain.ts'
 import {
   DEAD_LETTER_SETTING,
   DELAY_SETTING,
+  type GroupSetting,
   isOff,
-  isWanted,
   RESET_SETTING,
-  type WantedSetting
+  shouldApply
 } from './group-settings.ts'
 import { CLOCK, type QueueClient } from './queue-client.ts'
 
@@ -24,7 +24,7 @@ export interface QueueSetupOptions {
   readonly client: QueueClient
   readonly topic: Omit<NewTopic, 'configs'>
   readonly groupId: string
-  readonly settings: readonly WantedSetting[]
+  readonly settings: readonly GroupSetting[]
   readonly onWarning: (error: Error) => void
 }
 
@@ -148,7 +148,7 @@ export class QueueSetup {
     throw new QueueError('UNSUPPORTED', `${reason}; upgrade it (Apache Kafka: to 4.2 or newer)`)
   }
 
-  #checkSupport(settings: readonly WantedSetting[], current: Configs): void {
+  #checkSupport(settings: readonly GroupSetting[], current: Configs): void {
     const missing = settings.find(setting => setting.option !== null && !current.has(setting.name) && !isOff(setting))
     if (missing === undefined) return
     const reason = `the ${missing.option} option needs the group setting ${missing.name}, which this broker does not have`
@@ -163,14 +163,14 @@ export class QueueSetup {
     onWarning(new QueueError('GROUP_AUTHORIZATION_FAILED', `${reason}; grant DescribeConfigs on it, or remove them`))
   }
 
-  /** Resolves to the settings that now apply as wanted, once the topic's leaders know them. */
-  async #configure(settings: readonly WantedSetting[], current: Configs): Promise<WantedSetting[]> {
+  /** Resolves to the settings that are now in effect, once the topic's leaders know them. */
+  async #configure(settings: readonly GroupSetting[], current: Configs): Promise<GroupSetting[]> {
     const { groupId, onWarning } = this.#options
     this.#checkSupport(settings, current)
-    const wanted = settings.filter(setting => isWanted(setting, current))
+    const desired = settings.filter(setting => shouldApply(setting, current))
     // An explicit option is stored even if it equals the default, unless the principal may not store it.
-    const changes = wanted.filter(({ name, value }) => !current.get(name)?.isOwn || !hasValue(current, name, value))
-    const deadLetterTopic = wanted.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
+    const changes = desired.filter(({ name, value }) => !current.get(name)?.isOwn || !hasValue(current, name, value))
+    const deadLetterTopic = desired.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
     const isAllowed = await this.#set(changes, true)
     const unmet = isAllowed ? [] : changes.filter(({ name, value }) => !hasValue(current, name, value))
     if (unmet.length > 0) {
@@ -183,13 +183,13 @@ export class QueueSetup {
     }
     if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic, current)
     if (isAllowed) await this.#set(changes, false)
-    const applied = wanted.filter(setting => !unmet.includes(setting))
+    const applied = desired.filter(setting => !unmet.includes(setting))
     await this.#awaitSettings(applied, () => this.#leaders())
     return applied
   }
 
   /** False if the principal lacks AlterConfigs. */
-  async #set(changes: readonly WantedSetting[], validateOnly: boolean): Promise<boolean> {
+  async #set(changes: readonly GroupSetting[], validateOnly: boolean): Promise<boolean> {
     if (changes.length === 0) return true
     const { client } = this.#options
     const values = new Map(changes.map(({ name, value }) => [name, value]))
@@ -215,7 +215,7 @@ export class QueueSetup {
 
   /** Waits until these brokers know the settings. A later leader or coordinator has them from the metadata log. */
   async #awaitSettings(
-    expected: readonly Omit<WantedSetting, 'option'>[],
+    expected: readonly Omit<GroupSetting, 'option'>[],
     brokers: () => Promise<readonly number[]>
   ): Promise<void> {
     const { client, groupId } = this.#options
@@ -278,8 +278,8 @@ function hasValue(configs: Configs, name: string, value: string): boolean {
 }
 
 /** Brokers accept booleans in any case. */
-function isSame(actual: string | null, wanted: string): boolean {
-  return actual === wanted || (/^(true|false)$/.test(wanted) && actual?.trim().toLowerCase() === wanted)
+function isSame(actual: string | null, desired: string): boolean {
+  return actual === desired || (/^(true|false)$/.test(desired) && actual?.trim().toLowerCase() === desired)
 }
 
 /**

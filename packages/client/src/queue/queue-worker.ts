@@ -1,6 +1,5 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
-import type { Clock } from '@streambus/base'
 import { nodePrng } from '@streambus/base/node'
 import { DELAY_HEADER } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
@@ -49,7 +48,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #runner: JobRunner<Data>
   readonly #joined = Promise.withResolvers<void>()
   readonly #ended = Promise.withResolvers<void>()
-  readonly #deadline = new CloseDeadline(CLOCK)
+  readonly #deadline = new CloseDeadline()
   #consumer: ShareConsumer | null = null
   #closing: Promise<void> | null = null
 
@@ -99,7 +98,7 @@ export class QueueWorker<Data> implements Worker {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
     if (this.#closing !== null) return
-    const reportIfEarly = earlyJobReporter(client, groupId, onError)
+    const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
       cluster: client.cluster,
       prng: nodePrng,
@@ -112,7 +111,7 @@ export class QueueWorker<Data> implements Worker {
       },
       onLockLost: (delivery, error) => this.#runner.lose(delivery, error),
       onAssignment: () => this.#joined.resolve(),
-      onRetry: outageReporter(CLOCK, onError),
+      onRetry: outageReporter(onError),
       onFatal: error => this.#fail(error)
     })
   }
@@ -165,13 +164,13 @@ export function guarded<Args extends unknown[]>(
 }
 
 /** Reports retried errors during an outage, but not during a routine failover. */
-function outageReporter(clock: Clock, report: (error: Error) => void): (error: unknown) => void {
+function outageReporter(report: (error: Error) => void): (error: unknown) => void {
   let firstMs = 0
   let lastMs = Number.NEGATIVE_INFINITY
   let reportedMs = Number.NEGATIVE_INFINITY
   return error => {
     if (!isTransient(error)) return report(toQueueError(error))
-    const nowMs = clock.monotonicMs()
+    const nowMs = CLOCK.monotonicMs()
     if (nowMs - lastMs > OUTAGE_MS) firstMs = nowMs
     lastMs = nowMs
     const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
@@ -182,11 +181,7 @@ function outageReporter(clock: Clock, report: (error: Error) => void): (error: u
 }
 
 /** Reports once that the worker's group ignores delays, when a job arrives before it is due. */
-function earlyJobReporter(
-  client: QueueClient,
-  groupId: string,
-  report: (error: Error) => void
-): (delivery: Delivery) => void {
+function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>): (delivery: Delivery) => void {
   let nextCheckMs = Number.NEGATIVE_INFINITY
   const check = async ({ partition, offset }: Delivery, earlyMs: number): Promise<void> => {
     let cause = `group ${groupId} does not have ${DELAY_SETTING}=true`
@@ -200,7 +195,7 @@ function earlyJobReporter(
     if (nextCheckMs === Number.POSITIVE_INFINITY) return
     nextCheckMs = Number.POSITIVE_INFINITY
     const fact = `job ${partition}:${offset} was delivered ${earlyMs} ms before it is due, because ${cause}`
-    report(new QueueError('DELAYS_DISABLED', `${fact}; set the queue up with delays: true`))
+    onError(new QueueError('DELAYS_DISABLED', `${fact}; set the queue up with delays: true`))
   }
   return delivery => {
     const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
@@ -214,17 +209,12 @@ function earlyJobReporter(
 
 /** The deadline of a `close`, which a later call can bring forward. */
 export class CloseDeadline {
-  readonly #clock: Clock
   #atMs = Number.POSITIVE_INFINITY
   #rearm: (() => void) | null = null
 
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
-
   /** Never postpones the deadline. */
   limit(timeoutMs: number): void {
-    this.#atMs = Math.min(this.#atMs, this.#clock.monotonicMs() + timeoutMs)
+    this.#atMs = Math.min(this.#atMs, CLOCK.monotonicMs() + timeoutMs)
     this.#rearm?.()
   }
 
@@ -232,8 +222,8 @@ export class CloseDeadline {
   async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
     const late = Promise.withResolvers<void>()
     const arm = () => {
-      const leftMs = this.#atMs + marginMs - this.#clock.monotonicMs()
-      return this.#clock.after(Math.min(Math.max(0, Math.ceil(leftMs)), TIMER_MS_MAX), late.resolve)
+      const leftMs = this.#atMs + marginMs - CLOCK.monotonicMs()
+      return CLOCK.after(Math.min(Math.max(0, Math.ceil(leftMs)), TIMER_MS_MAX), late.resolve)
     }
     let timer = arm()
     this.#rearm = () => {

@@ -5,7 +5,7 @@ import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
 import { checkNames, codecOf, integerOf, invalid } from './options.ts'
-import { CLOCK, QueueClient } from './queue-client.ts'
+import { QueueClient } from './queue-client.ts'
 import { QueueSetup } from './queue-setup.ts'
 import {
   CLOSE_MARGIN_MS,
@@ -43,7 +43,7 @@ export class Queue<Data = unknown> {
   readonly #context: WorkerContext<Data>
   readonly #writer: JobWriter
   readonly #workers = new Set<Worker>()
-  readonly #deadline = new CloseDeadline(CLOCK)
+  readonly #deadline = new CloseDeadline()
   #closing: Promise<void> | null = null
   #acceptsJobs = true
 

@@ -13,9 +13,8 @@ import {
 import { walkAcquired } from './acquired-records.ts'
 import { grantFetches } from './fetch-grants.ts'
 import type { LockLostError } from './lock-lost-error.ts'
-import type { Delivery } from './partition-locks.ts'
-import { type Lock, PartitionLocks } from './partition-locks.ts'
-import { type Assignment, isFatal, ShareMember } from './share-member.ts'
+import { type Delivery, type Lock, PartitionLocks } from './partition-locks.ts'
+import { type Assignment, isFatal, type ShareContext, ShareMember } from './share-member.ts'
 import { type Acquired, type LockTerms, ShareSession } from './share-session.ts'
 
 export interface ShareConsumerOptions {
@@ -53,6 +52,7 @@ const MEMBER_ID_BYTES = 16
 export class ShareConsumer {
   readonly memberId: string
   readonly #options: ShareConsumerOptions
+  readonly #context: ShareContext
   readonly #member: ShareMember
   readonly #sessions = new Map<number, ShareSession>()
   readonly #partitions = new Map<number, PartitionLocks>()
@@ -69,19 +69,16 @@ export class ShareConsumer {
   #failedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ShareConsumerOptions) {
+    this.memberId = Buffer.from(options.prng.bytes(MEMBER_ID_BYTES)).toString('base64url')
     this.#options = options
-    const { cluster, groupId, topic, prng } = options
-    this.memberId = Buffer.from(prng.bytes(MEMBER_ID_BYTES)).toString('base64url')
+    const { cluster, groupId, topic } = options
+    this.#context = { cluster, groupId, topic, memberId: this.memberId }
     this.#member = new ShareMember({
-      cluster,
-      groupId,
-      topic,
-      memberId: this.memberId,
+      ...this.#context,
       onAssignment: assignment => this.#assign(assignment),
       onRetry: error => this.#report(error),
       onFatal: error => this.#fail(error)
     })
-    this.#member.start()
     this.#ticker = cluster.clock.after(TICK_MS, () => this.#tick())
   }
 
@@ -97,16 +94,16 @@ export class ShareConsumer {
    * Never rejects.
    */
   async close(timeoutMs = 10_000): Promise<void> {
-    let isLate = false
+    let isTimedOut = false
     const timer = this.#options.cluster.clock.after(timeoutMs, () => {
-      isLate = true
+      isTimedOut = true
       this.#dispatch()
     })
     void this.stopFetching()
     const isSettled = (): boolean =>
       [...this.#sessions.values()].every(session => session.isIdle) &&
       [...this.#partitions.values()].every(locks => !locks.hasUnsettled)
-    await this.#until(() => isLate || isSettled())
+    await this.#until(() => isTimedOut || isSettled())
     timer.cancel()
     if (this.#state === 'stopped') return
     this.#stop('the consumer was closed')
@@ -236,13 +233,9 @@ export class ShareConsumer {
   #sessionOf(nodeId: number): ShareSession {
     const known = this.#sessions.get(nodeId)
     if (known !== undefined) return known
-    const { cluster, groupId, topic } = this.#options
     const session = new ShareSession({
-      cluster,
+      ...this.#context,
       nodeId,
-      groupId,
-      memberId: this.memberId,
-      topic,
       topicId: this.#topicId,
       isAssigned: partition => this.#isAssigned(partition),
       locksOf: partition => this.#locksOf(partition),

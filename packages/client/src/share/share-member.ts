@@ -15,11 +15,15 @@ import { findCoordinator } from '../coordinators.ts'
 /** Partitions by topic id. */
 export type Assignment = ReadonlyMap<string, ReadonlySet<number>>
 
-export interface ShareMemberOptions {
+/** What the heartbeats and the sessions of one share consumer have in common. */
+export interface ShareContext {
   readonly cluster: ClusterClient
   readonly groupId: string
   readonly memberId: string
   readonly topic: string
+}
+
+export interface ShareMemberOptions extends ShareContext {
   readonly onAssignment: (assignment: Assignment) => void
   readonly onRetry: (error: unknown) => void
   readonly onFatal: (error: unknown) => void
@@ -45,11 +49,9 @@ export class ShareMember {
   #attempts = 0
   #isStopped = false
 
+  /** Sends the first heartbeat at once. */
   constructor(options: ShareMemberOptions) {
     this.#options = options
-  }
-
-  start(): void {
     void this.#heartbeat()
   }
 

@@ -1,4 +1,5 @@
 // The share session with one leader: its connection, its epoch, and the requests that fetch and acknowledge.
+
 import {
   Errors,
   errorByCode,
@@ -8,27 +9,19 @@ import {
   shareAcknowledgeApi,
   shareFetchApi
 } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
+import { BrokerError, type Connection } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import type { Grant, Source } from './fetch-grants.ts'
-import { type Ack, acknowledgementBatches, type PartitionLocks } from './partition-locks.ts'
+import { type Ack, acknowledgementBatches, type Delivery, type Lock, type PartitionLocks } from './partition-locks.ts'
+import type { ShareContext } from './share-member.ts'
 
 export type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 
 /** What a new lock starts with. */
-export interface LockTerms {
-  readonly sinceMs: number
-  readonly durationMs: number
-  readonly canRenew: boolean
-  readonly canGiveBack: boolean
-}
+export type LockTerms = Pick<Lock, 'sinceMs' | 'durationMs' | 'canRenew'> & Pick<Delivery, 'canGiveBack'>
 
-export interface ShareSessionOptions {
-  readonly cluster: ClusterClient
+export interface ShareSessionOptions extends ShareContext {
   readonly nodeId: number
-  readonly groupId: string
-  readonly memberId: string
-  readonly topic: string
   readonly topicId: string
   readonly isAssigned: (partition: number) => boolean
   readonly locksOf: (partition: number) => PartitionLocks
