@@ -1,10 +1,12 @@
 // `advanceTime`: makes everything that the brokers have stored older, and waits until they have acted on it.
+
 import { inspect } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
 import { spelledDurationOf } from '@streambus/client'
 import type { AgentCommands } from './agent/agent.ts'
-import type { Pending } from './agent/time-commands.ts'
+import type { PendingWork } from './agent/time-commands.ts'
+import { Pending, retryWhilePending } from './direct/poll.ts'
 import type { Rig } from './rig/rig.ts'
 
 /**
@@ -12,16 +14,13 @@ import type { Rig } from './rig/rig.ts'
  * rolls, is compacted, and then its tombstones age), so a single step would leave such a chain unfinished.
  */
 const STEPS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
-/** Longer than the failover of a paused broker. */
-const WAIT_MS_MAX = 30_000
-const POLL_MS = 2
+/** The timeout is longer than the failover of a paused broker. */
+const WAIT = { timeoutMs: 30_000, intervalMs: 2 }
 
-/** Creates `advanceTime`. Concurrent calls run sequentially. */
-export function timeAdvancer(rig: Rig): (duration: string | number) => Promise<void> {
-  return async duration => {
-    const durationMs = millisecondsOf(duration)
-    await runSerially(rig, () => advance(rig, durationMs))
-  }
+/** Concurrent calls run sequentially. */
+export async function advanceTime(rig: Rig, duration: string | number): Promise<void> {
+  const durationMs = millisecondsOf(duration)
+  await runSerially(rig, () => advance(rig, durationMs))
 }
 
 /** Applies the time skips that a broker missed while it was paused. */
@@ -101,18 +100,15 @@ async function untilReplicated(rig: Rig): Promise<void> {
   })
 }
 
-async function until(attempt: () => Promise<readonly Pending[]>): Promise<void> {
-  const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX
-  for (;;) {
-    const pending = (await attempt()).find(each => each !== null)
-    if (pending === undefined) return
-    if (nodeClock.monotonicMs() > untilMs) {
-      throw new Error(
-        `advanceTime stopped before the end of its duration, after waiting ${WAIT_MS_MAX / 1000} s: ${pending}`
-      )
+function until(attempt: () => Promise<readonly PendingWork[]>): Promise<void> {
+  return retryWhilePending<void>(
+    'advanceTime stopped before the end of its duration, after waiting',
+    WAIT,
+    async () => {
+      const reason = (await attempt()).find(each => each !== null)
+      return reason === undefined ? undefined : new Pending(reason)
     }
-    await sleep(nodeClock, POLL_MS)
-  }
+  )
 }
 
 /** A broker that stops during the call is left out. Throws if no broker is running. */

@@ -48,17 +48,17 @@ export function checkArgument(name: string, value: unknown, [isValid, expected]:
 /** Rejects a call such as `waitForRecords(topic, 2, { where })`, whose last argument would be ignored. */
 export async function rejectExtraArguments<T>(
   usage: string,
-  surplus: readonly unknown[],
+  extra: readonly unknown[],
   call: () => Promise<T>
 ): Promise<T> {
-  if (surplus.some(each => each !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
+  if (extra.some(each => each !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
   return call()
 }
 
 /** Undefined fields count as absent. */
-export function checkFields(call: string, given: unknown, rules: Readonly<Record<string, Rule>>): void {
-  checkOptions(call, given, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
-  for (const [name, value] of Object.entries(given as object)) {
+export function checkFields(call: string, fields: unknown, rules: Readonly<Record<string, Rule>>): void {
+  checkOptions(call, fields, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
+  for (const [name, value] of Object.entries(fields as object)) {
     if (value !== undefined) checkArgument(`${call}: ${name}`, value, rules[name] as Rule)
   }
 }

@@ -1,6 +1,6 @@
 // What a test can do with any broker or cluster of the testkit.
 
-import { timeAdvancer } from './advance-time.ts'
+import { advanceTime } from './advance-time.ts'
 import { rejectExtraArguments } from './check-options.ts'
 import { committedOffsets, waitForLag } from './direct/groups.ts'
 import { produce } from './direct/produce.ts'
@@ -19,31 +19,31 @@ export class Controls {
    * Makes all stored records, offsets and transactions older by a duration (`'7d'`, `'1h 30m'`, or milliseconds).
    * Resolves when retention, compaction, expiry and transaction timeouts have run. Sessions and timestamps stay real.
    */
-  readonly advanceTime: (duration: string | number) => Promise<void>
+  readonly advanceTime = (duration: string | number): Promise<void> => advanceTime(this.rig, duration)
 
   /** Writes records with acks=all, encoded by the topic's schema. Resolves with the position of each. */
   readonly produce = (
     topic: string,
-    given: Data.Producible | readonly Data.Producible[],
-    ...surplus: never[]
+    input: Data.Producible | readonly Data.Producible[],
+    ...extra: never[]
   ): Promise<Data.ProducedRecord[]> =>
-    rejectExtraArguments('produce(topic, { key, value, … })', surplus, () => produce(this.rig, topic, given))
+    rejectExtraArguments('produce(topic, { key, value, … })', extra, () => produce(this.rig, topic, input))
 
   /** The topic's records, by partition and offset. Rejects for an unknown topic or an offline partition. */
   readonly records = <Value = unknown>(
     topic: string,
     options?: Data.RecordsOptions<Value>,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    rejectExtraArguments('records(topic, options)', surplus, () => records(this.rig, topic, options))
+    rejectExtraArguments('records(topic, options)', extra, () => records(this.rig, topic, options))
 
   /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
   readonly waitForRecords = <Value = unknown>(
     topic: string,
     countOrOptions?: number | Data.WaitForRecordsOptions<Value>,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    rejectExtraArguments('waitForRecords(topic, { count, … })', surplus, () =>
+    rejectExtraArguments('waitForRecords(topic, { count, … })', extra, () =>
       waitForRecords(this.rig, topic, countOrOptions)
     )
 
@@ -51,13 +51,13 @@ export class Controls {
   readonly waitForLag = (
     group: string,
     maxOrOptions?: number | Data.WaitForLagOptions,
-    ...surplus: never[]
+    ...extra: never[]
   ): Promise<void> =>
-    rejectExtraArguments('waitForLag(group, { max, … })', surplus, () => waitForLag(this.rig, group, maxOrOptions))
+    rejectExtraArguments('waitForLag(group, { max, … })', extra, () => waitForLag(this.rig, group, maxOrOptions))
 
   /** The group's committed offsets by topic and partition; empty if the group does not exist. */
-  readonly committedOffsets = (group: string, ...surplus: never[]): Promise<Data.CommittedOffsets> =>
-    rejectExtraArguments('committedOffsets(group)', surplus, () => committedOffsets(this.rig, group))
+  readonly committedOffsets = (group: string, ...extra: never[]): Promise<Data.CommittedOffsets> =>
+    rejectExtraArguments('committedOffsets(group)', extra, () => committedOffsets(this.rig, group))
 
   /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
   readonly reset = (): Promise<void> => reset(this.rig)
@@ -71,6 +71,5 @@ export class Controls {
   constructor(rig: Rig) {
     this.rig = rig
     this.faults = createFaults(rig)
-    this.advanceTime = timeAdvancer(rig)
   }
 }

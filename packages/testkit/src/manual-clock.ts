@@ -3,7 +3,6 @@ import { assert, type Clock, type Timer } from '@streambus/base'
 
 interface Due {
   readonly atMs: number
-  readonly order: number
   readonly run: () => void
 }
 
@@ -11,7 +10,7 @@ interface Due {
 export class ManualClock implements Clock {
   #monotonicMs = 0
   #wallOffsetMs: number
-  #order = 0
+  /** In the order of creation, which breaks ties between equal deadlines. */
   readonly #due = new Set<Due>()
 
   /**
@@ -36,7 +35,7 @@ export class ManualClock implements Clock {
   }
 
   after(delayMs: number, run: () => void): Timer {
-    const due = { atMs: this.#monotonicMs + Math.max(delayMs, 0), order: this.#order++, run }
+    const due = { atMs: this.#monotonicMs + Math.max(delayMs, 0), run }
     this.#due.add(due)
     return { cancel: () => void this.#due.delete(due) }
   }
@@ -62,7 +61,7 @@ export class ManualClock implements Clock {
     let next: Due | null = null
     for (const due of this.#due) {
       if (due.atMs > untilMs) continue
-      if (next === null || due.atMs < next.atMs || (due.atMs === next.atMs && due.order < next.order)) next = due
+      if (next === null || due.atMs < next.atMs) next = due
     }
     return next
   }

@@ -60,10 +60,6 @@ const SYSTEM_CALLS: Record<FaultyOperation, string> = {
   syncDirectory: 'fsync'
 }
 
-interface PendingSync {
-  readonly finish: () => void
-}
-
 /**
  * A disk with real durability rules: a write is durable after an fsync that began after it, and a directory entry after
  * an fsync of its directory. `crash` (power loss) drops all or some of the other changes. `kill` (kill −9) keeps them,
@@ -76,7 +72,8 @@ export class MemoryDisk implements Disk {
   readonly #faults = new Faults()
   #tree: DiskTree
   #trace: DiskTrace | null = null
-  #pending: PendingSync[] = []
+  /** The function that completes each fsync in flight. */
+  #pending: (() => void)[] = []
   #syncCount = 0
   /** Counts kills and crashes. Handles that were opened before the last one are invalid. */
   #boot = 0
@@ -125,8 +122,7 @@ export class MemoryDisk implements Disk {
 
   /** Ends the oldest `count` asynchronous syncs that are in flight (all by default). Only for `syncs: 'manual'`. */
   completeSyncs(count = Number.POSITIVE_INFINITY): void {
-    const batch = this.#pending.splice(0, count)
-    for (const pending of batch) pending.finish()
+    for (const finish of this.#pending.splice(0, count)) finish()
   }
 
   get pendingSyncs(): number {
@@ -324,7 +320,7 @@ export class MemoryDisk implements Disk {
       if (boot === this.#boot) end()
     }
     if (this.#faults.isStalled(path, finish)) return
-    if (this.#options.syncs === 'manual') this.#pending.push({ finish })
+    if (this.#options.syncs === 'manual') this.#pending.push(finish)
     else microtask(finish)
   }
 

@@ -59,7 +59,7 @@ export async function startBroker(options: StartOptions = {}): Promise<TestBroke
   const setup = await Setup.start<LocalNode>(disk === undefined ? options : { ...options, memory: true }, {
     starter,
     nodes: [{ create: shared => new LocalNode({ ...shared, ...own }) }],
-    // The registry is joined before the broker exists.
+    // The metrics are registered before the broker exists.
     collect: async (node, name) => (node.addresses === null ? [] : samplesOf(node.broker.metrics, name))
   })
   return new TestBroker(setup)

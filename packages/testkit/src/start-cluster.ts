@@ -57,8 +57,8 @@ export class TestCluster extends TestSetup {
 export async function startCluster(count = 3, options: ClusterOptions = {}): Promise<TestCluster> {
   const starter = 'startCluster'
   if (!Number.isInteger(count) || count < 1 || count > BROKERS_MAX) {
-    const given = typeof count === 'object' ? 'an object: pass the count first, startCluster(3, options)' : count
-    throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${given}`)
+    const actual = typeof count === 'object' ? 'an object: pass the count first, startCluster(3, options)' : count
+    throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${actual}`)
   }
   checkSetupOptions(starter, options, { own: 'function' })
   rejectMemoryWithDataDir(options)
@@ -69,13 +69,13 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
 
 function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {
   // A cluster.listener on any port is what each broker gets anyway.
-  const isGiven = (name: string): boolean => name in config && !/^auto$|:0$/.test(String(config[name]))
-  for (const name of ASSIGNED_SETTINGS.filter(isGiven)) {
+  const isSet = (name: string): boolean => name in config && !/^auto$|:0$/.test(String(config[name]))
+  for (const name of ASSIGNED_SETTINGS.filter(isSet)) {
     process.emitWarning(`startCluster overrides the setting ${name} for each broker: remove it`)
   }
-  if (isGiven('cluster.join')) throw new TypeError('startCluster sets cluster.join for each broker: remove the setting')
+  if (isSet('cluster.join')) throw new TypeError('startCluster sets cluster.join for each broker: remove the setting')
   if (count === 1) return
-  if (isGiven('broker.id')) throw new TypeError('the brokers of a cluster cannot share broker.id: remove the setting')
+  if (isSet('broker.id')) throw new TypeError('the brokers of a cluster cannot share broker.id: remove the setting')
   const fixed = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
   if (fixed !== undefined) throw new TypeError(`the brokers of a cluster cannot share the port in ${fixed}: use port 0`)
   if ('log.dirs' in config && memory !== true) {

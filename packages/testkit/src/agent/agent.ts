@@ -1,35 +1,23 @@
 // The testkit's part inside a broker's process. Only the testkit creates one, so a production broker has none of this.
 import { type Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
-import { type ClusterFaultCommands, clusterFaultCommands } from './faults/cluster-fault-commands.ts'
-import { FaultAgent, type FaultCommands } from './faults/fault-agent.ts'
-import { type GroupCommands, groupCommands } from './group-commands.ts'
-import { type RecordCommands, recordCommands } from './record-commands.ts'
-import { type ResetCommands, resetCommands } from './reset-commands.ts'
-import { type ClusterCommands, clusterCommands, type SetupCommands, setupCommands } from './setup-commands.ts'
-import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from './time-commands.ts'
+import { clusterFaultCommands } from './faults/cluster-fault-commands.ts'
+import { FaultAgent } from './faults/fault-agent.ts'
+import { groupCommands } from './group-commands.ts'
+import { recordCommands } from './record-commands.ts'
+import { resetCommands } from './reset-commands.ts'
+import { clusterCommands, setupCommands } from './setup-commands.ts'
+import { CatchingUpBroker, SkippedTime, timeCommands } from './time-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */
-export interface AgentCommands
-  extends ClusterCommands,
-    ClusterFaultCommands,
-    FaultCommands,
-    SetupCommands,
-    TimeCommands,
-    GroupCommands,
-    RecordCommands,
-    ResetCommands {}
-
-export interface Agent {
-  readonly broker: Broker
-  readonly commands: AgentCommands
-}
+export type AgentCommands = Agent['commands']
+export type Agent = ReturnType<typeof createAgent>
 
 /** Creates the broker, not started, with the agent's hooks. An agent lasts for one run of its broker. */
-export function createAgent(options: BrokerOptions, host: AgentHost, state: AgentState): Agent {
+export function createAgent(options: BrokerOptions, host: AgentHost, state: AgentState) {
   const time = new SkippedTime(options, state.timeSkips)
   const faults: FaultAgent = new FaultAgent({ ...options, host, state: state.faults, parts: () => broker.parts })
-  const broker = new CatchingUpBroker({ ...options, testHooks: faults.hooks }, time)
+  const broker: Broker = new CatchingUpBroker({ ...options, testHooks: faults.hooks }, time)
   const parts = (): ReturnType<AgentContext['parts']> => {
     if (broker.parts === null) throw new Error('the broker is not running')
     return broker.parts

@@ -41,9 +41,9 @@ export async function runChild(isMemory: boolean): Promise<number> {
       await onStarted?.(admin, stopRequested, addresses)
       await host.started(addresses)
     },
-    createBroker(given) {
-      const { logChecker: _, ...withoutThreads } = given
-      const options = disk === undefined ? given : { ...withoutThreads, ...onDisk(disk, given.clock) }
+    createBroker(defaults) {
+      const { logChecker: _, ...withoutThreads } = defaults
+      const options = disk === undefined ? defaults : { ...withoutThreads, ...onDisk(disk, defaults.clock) }
       const agent = createAgent(options, host, state)
       Object.assign(commands, agent.commands)
       return agent.broker

@@ -26,30 +26,23 @@ export interface QueueBacklog {
   readonly jobs: number | null
 }
 
-export interface GroupCommands {
-  /** Null: there is no such share group. Rejects while the coordinator is unavailable. */
-  queueBacklogs(group: string): Promise<QueueBacklog[] | null>
-  /** Null: there is no such group. Rejects while the coordinator is unavailable. */
-  groupState(group: string): Promise<GroupState | null>
-  /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
-  partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']): Promise<PartitionLag[]>
-}
-
 const LEADER_TIMEOUT_MS = 200
 const COUNT_ONLY = { withAges: false, budgetMs: 1_000 }
 
-export function groupCommands(context: AgentContext): GroupCommands {
+export function groupCommands(context: AgentContext) {
   const { parts } = context
   return {
-    async queueBacklogs(group) {
-      const queue = found(group, await parts().clusterView.queue(group))
+    /** Null: there is no such share group. Rejects while the coordinator is unavailable. */
+    async queueBacklogs(group: string): Promise<QueueBacklog[] | null> {
+      const queue = requireCoordinator(group, await parts().clusterView.queue(group))
       if (queue === null) return null
       return queue.partitions.map(({ topic, partition, measure }) => {
         return { topic, partition, jobs: measure && Object.values(measure.jobs).reduce((sum, count) => sum + count, 0) }
       })
     },
-    async groupState(group) {
-      const value = found(group, await parts().clusterView.group(group))
+    /** Null: there is no such group. Rejects while the coordinator is unavailable. */
+    async groupState(group: string): Promise<GroupState | null> {
+      const value = requireCoordinator(group, await parts().clusterView.group(group))
       if (value === null) return null
       const { state, members } = value.description
       return {
@@ -60,7 +53,8 @@ export function groupCommands(context: AgentContext): GroupCommands {
           .map(({ topic, partition, committedOffset }) => ({ topic, partition, offset: committedOffset }))
       }
     },
-    async partitionLags(group, topics, offsets) {
+    /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
+    async partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']) {
       const lags = topics.map(topic => {
         const committed = offsets.flatMap(each =>
           each.topic === topic ? [[each.partition, each.offset] as const] : []
@@ -72,7 +66,7 @@ export function groupCommands(context: AgentContext): GroupCommands {
   }
 }
 
-function found<T>(
+function requireCoordinator<T>(
   group: string,
   { value, missingBrokers }: { value: T | null; missingBrokers: readonly number[] }
 ): T | null {

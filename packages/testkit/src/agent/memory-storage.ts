@@ -14,9 +14,9 @@ export function memoryStorage(logDirs: readonly string[]): Disk {
   const memory = new MemoryDisk()
   const roots = logDirs.map(withSeparator)
   const diskOf = (file: string): Disk => {
-    const place = withSeparator(file)
+    const absolute = withSeparator(file)
     // A log directory is created and fsynced through its parents.
-    return roots.some(root => place.startsWith(root) || root.startsWith(place)) ? memory : nodeDisk
+    return roots.some(root => absolute.startsWith(root) || root.startsWith(absolute)) ? memory : nodeDisk
   }
   return {
     open: (file, options) => diskOf(file).open(file, options),

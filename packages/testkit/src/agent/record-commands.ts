@@ -1,17 +1,14 @@
 // Agent commands that write and read records on the partition leaders, without a Kafka request.
+
 import { visitBatches } from '@streambus/console/batches'
 import { errorByCode } from '@streambus/protocol'
 import { type BatchRecord, partitionForKey, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
+import type { ProducedRecord } from '../direct/types.ts'
 import type { AgentContext } from './context.ts'
 
 export interface NewRecord extends Omit<RecordInput, 'timestamp'> {
   readonly partition: number | undefined
   readonly timestamp: number | undefined
-}
-
-export interface RecordPosition {
-  readonly partition: number
-  readonly offset: number
 }
 
 export interface TopicRead {
@@ -27,34 +24,27 @@ export interface TopicRead {
 
 export interface TopicRecords {
   readonly topicId: string
-  readonly records: readonly (BatchRecord & RecordPosition)[]
+  readonly records: readonly (BatchRecord & ProducedRecord)[]
   readonly nextOffsets: ReadonlyMap<number, number>
   /** The partitions in which an open transaction hides records from this read. */
-  readonly heldBack: readonly number[]
-}
-
-export interface RecordCommands {
-  /** Resolves with whether this broker has all committed metadata; false: no controller confirms it. */
-  catchUp(): Promise<boolean>
-  /** Auto-creates the topic if the broker would for a producer. One position for each record, in order. */
-  appendRecords(topic: string, records: readonly NewRecord[]): Promise<RecordPosition[]>
-  /** Rejects unless every partition can be read. */
-  readRecords(read: TopicRead): Promise<TopicRecords>
-  /** A GET request to the schema registry. Null: not found. */
-  getSchema(path: string, query?: string): Promise<unknown>
+  readonly unstablePartitions: readonly number[]
 }
 
 const BATCH_RECORDS_MAX = 1_000
 const BATCH_BYTES_MAX = 256 * 1024
 const TOPICS_LISTED_MAX = 20
 
-export function recordCommands(context: AgentContext): RecordCommands {
+export function recordCommands(context: AgentContext) {
   const { parts, admin } = context
   return {
+    /** Resolves with whether this broker has all committed metadata; false: no controller confirms it. */
     catchUp: async () => parts().peers.isUpToDate(),
-    appendRecords: (topic, records) => appendRecords(context, topic, records),
-    readRecords: read => readRecords(context, read),
-    async getSchema(path, query = '') {
+    /** Auto-creates the topic if the broker would for a producer. One position for each record, in order. */
+    appendRecords: (topic: string, records: readonly NewRecord[]) => appendRecords(context, topic, records),
+    /** Rejects unless every partition can be read. */
+    readRecords: (read: TopicRead) => readRecords(context, read),
+    /** A GET request to the schema registry. Null: not found. */
+    async getSchema(path: string, query = ''): Promise<unknown> {
       // The registry's code is not loaded for a broker without schemas.
       if (parts().controller.image.topicByName('_schemas') === undefined) return null
       const request = { method: 'GET', path, query: new URLSearchParams(query), accept: 'application/json', body: '' }
@@ -88,12 +78,12 @@ export async function appendRecords(
   context: AgentContext,
   topic: string,
   records: readonly NewRecord[]
-): Promise<RecordPosition[]> {
+): Promise<ProducedRecord[]> {
   await autoCreate(context, topic)
   const count = partitionsOf(context, topic).indexes.length
   const nowMs = context.admin().clock.wallMs()
   let keyless = 0
-  const placed = records.map(({ key = null, timestamp = nowMs, ...record }) => {
+  const assigned = records.map(({ key = null, timestamp = nowMs, ...record }) => {
     if (record.partition !== undefined) partitionsOf(context, topic, record.partition)
     const partition = record.partition ?? (key === null ? keyless++ % count : partitionForKey(key, count))
     return { ...record, key, timestamp, partition, offset: -1 }
@@ -101,13 +91,13 @@ export async function appendRecords(
   // With a producer id, a retry after a failover cannot duplicate a batch.
   const producerId = await context.parts().coordinators.transactions.producerIds.take()
   const appends = Array.from(
-    Map.groupBy(placed, ({ partition }) => partition),
-    ([partition, share]) => appendToPartition(context, { topic, partition, producerId }, share)
+    Map.groupBy(assigned, ({ partition }) => partition),
+    ([partition, partitionRecords]) => appendToPartition(context, { topic, partition, producerId }, partitionRecords)
   )
   const failed = (await Promise.allSettled(appends)).find(each => each.status === 'rejected')
-  if (failed === undefined) return placed.map(({ partition, offset }) => ({ partition, offset }))
-  const written = placed.filter(({ offset }) => offset >= 0).length
-  throw new Error(`${(failed.reason as Error).message}; ${written} of ${placed.length} records were acknowledged`)
+  if (failed === undefined) return assigned.map(({ partition, offset }) => ({ partition, offset }))
+  const written = assigned.filter(({ offset }) => offset >= 0).length
+  throw new Error(`${(failed.reason as Error).message}; ${written} of ${assigned.length} records were acknowledged`)
 }
 
 async function autoCreate({ parts, config }: AgentContext, topic: string): Promise<void> {
@@ -120,7 +110,7 @@ async function autoCreate({ parts, config }: AgentContext, topic: string): Promi
 /** Sets the `offset` of each acknowledged record. */
 async function appendToPartition(
   { parts }: AgentContext,
-  { producerId, ...place }: { readonly topic: string; readonly partition: number; readonly producerId: number },
+  { topic, partition, producerId }: { readonly topic: string; readonly partition: number; readonly producerId: number },
   records: readonly (RecordInput & { offset: number })[]
 ): Promise<void> {
   const builder = new RecordBatchBuilder()
@@ -131,7 +121,7 @@ async function appendToPartition(
     }
     const batch = builder.build({ producerId, producerEpoch: 0, baseSequence: sequence })
     try {
-      const baseOffset = await parts().data.writer.append({ ...place, batch })
+      const baseOffset = await parts().data.writer.append({ topic, partition, batch })
       for (const [at, record] of records.slice(sequence, sequence + builder.recordCount).entries())
         record.offset = baseOffset + at
       sequence += builder.recordCount
@@ -139,7 +129,7 @@ async function appendToPartition(
       const { errorName = 'UNKNOWN_SERVER_ERROR', message } = error as Error & { readonly errorName?: string }
       // Like a producer, split a batch that exceeds max.message.bytes.
       if (errorName !== 'MESSAGE_TOO_LARGE' || builder.recordCount === 1)
-        throw new Error(`partition ${place.partition} of ${place.topic} cannot be written: ${message} (${errorName})`, {
+        throw new Error(`partition ${partition} of ${topic} cannot be written: ${message} (${errorName})`, {
           cause: error
         })
       recordsMax = builder.recordCount >> 1
@@ -152,8 +142,8 @@ export async function readRecords(context: AgentContext, read: TopicRead): Promi
   const { topicId, indexes } = partitionsOf(context, topic, read.partition)
   const { reader } = context.parts().data
   const nextOffsets = new Map(after?.topicId === topicId ? after.nextOffsets : [])
-  const records: (BatchRecord & RecordPosition)[] = []
-  const heldBack: number[] = []
+  const records: (BatchRecord & ProducedRecord)[] = []
+  const unstablePartitions: number[] = []
   const ends = await reader.offsets({ topic, partitions: indexes, timestamp: null }, { timeoutMs })
   for (const [at, end] of ends.entries()) {
     const partition = indexes[at] as number
@@ -162,7 +152,7 @@ export async function readRecords(context: AgentContext, read: TopicRead): Promi
     }
     if (end instanceof Error) return fail(end.message)
     const untilOffset = isReadCommitted ? end.lastStableOffset : end.highWatermark
-    if (untilOffset < end.highWatermark) heldBack.push(partition)
+    if (untilOffset < end.highWatermark) unstablePartitions.push(partition)
     let fromOffset = Math.max(end.logStartOffset, nextOffsets.get(partition) ?? 0)
     while (fromOffset < untilOffset) {
       const batches = await reader
@@ -184,7 +174,7 @@ export async function readRecords(context: AgentContext, read: TopicRead): Promi
     }
     nextOffsets.set(partition, fromOffset)
   }
-  return { topicId, records, nextOffsets, heldBack }
+  return { topicId, records, nextOffsets, unstablePartitions }
 }
 
 function copyOf(bytes: Buffer | null): Buffer | null {

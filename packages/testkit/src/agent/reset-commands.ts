@@ -19,27 +19,18 @@ export interface ShardCount {
   readonly total: number
 }
 
-export interface ResetCommands {
-  /** `timeoutMs`: how long to wait for the leader of `_schemas`. */
-  baseline(timeoutMs: number): Promise<Baseline>
-  /** Aborts the transactions that this broker coordinates, and deletes their transactional ids. */
-  deleteTransactions(): Promise<ShardCount>
-  /** Deletes the groups that this broker coordinates, with their members and offsets. */
-  deleteGroups(): Promise<ShardCount>
-  /** Restores the topics, schemas, dynamic settings, ACLs, users and quotas of the whole cluster. */
-  restore(baseline: Baseline): Promise<void>
-}
-
 const LEADER_TIMEOUT_MS = 200
 
-export function resetCommands(context: AgentContext): ResetCommands {
+export function resetCommands(context: AgentContext) {
   const { parts } = context
   return {
-    baseline: async timeoutMs => ({
+    /** `timeoutMs`: how long to wait for the leader of `_schemas`. */
+    baseline: async (timeoutMs: number): Promise<Baseline> => ({
       metadata: parts().controller.image.records(),
       schemas: await schemaRecords(context, timeoutMs)
     }),
-    async deleteTransactions() {
+    /** Aborts the transactions that this broker coordinates, and deletes their transactional ids. */
+    async deleteTransactions(): Promise<ShardCount> {
       const { runtime, coordinator, topic } = parts().coordinators.transactions
       const cleared = runtime.activePartitions().length
       const deletions = Array.from(parts().coordinators.transactions.all(), async ({ transactionalId, state }) => {
@@ -51,7 +42,8 @@ export function resetCommands(context: AgentContext): ResetCommands {
       await Promise.all(deletions)
       return { cleared, total: topic.partitionCount }
     },
-    async deleteGroups() {
+    /** Deletes the groups that this broker coordinates, with their members and offsets. */
+    async deleteGroups(): Promise<ShardCount> {
       const { runtime, topic } = parts().coordinators.groups
       const shards = [...runtime.shards()]
       const deletions = shards
@@ -62,28 +54,29 @@ export function resetCommands(context: AgentContext): ResetCommands {
       await Promise.all(deletions)
       return { cleared: shards.length, total: topic.partitionCount }
     },
-    restore: baseline => restore(context, baseline)
+    /** Restores the topics, schemas, dynamic settings, ACLs, users and quotas of the whole cluster. */
+    restore: (baseline: Baseline) => restore(context, baseline)
   }
 }
 
 async function restore(context: AgentContext, baseline: Baseline): Promise<void> {
   const { controller } = context.parts()
-  const present = topicTemplates(controller.image.records())
-  const wanted = topicTemplates(baseline.metadata)
+  const current = topicTemplates(controller.image.records())
+  const desired = topicTemplates(baseline.metadata)
   const schemas = await restoredSchemas(context, baseline.schemas)
   // The registry's topic stays even if the baseline has none, because it holds the highest schema id.
-  const schemasTopic = wanted.get(SCHEMAS_TOPIC) ?? present.get(SCHEMAS_TOPIC)
-  if (schemasTopic !== undefined) wanted.set(SCHEMAS_TOPIC, schemasTopic)
-  const kept = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
-  const checks = Array.from(wanted.values(), async topic => {
-    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, present.get(topic.name))) return
-    if (await isUnwritten(context, topic)) kept.add(topic.name)
+  const schemasTopic = desired.get(SCHEMAS_TOPIC) ?? current.get(SCHEMAS_TOPIC)
+  if (schemasTopic !== undefined) desired.set(SCHEMAS_TOPIC, schemasTopic)
+  const unchanged = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
+  const checks = Array.from(desired.values(), async topic => {
+    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, current.get(topic.name))) return
+    if (await isUnwritten(context, topic)) unchanged.add(topic.name)
   })
   await Promise.all(checks)
   // One batch, so that a connected client cannot auto-create a topic between its deletion and its creation.
   const decide = (): { records: MetadataRecord[]; respond: () => null } => {
-    const removed = Array.from(controller.image.topics()).filter(({ name }) => !kept.has(name))
-    const created = Array.from(wanted.values()).filter(({ name }) => !kept.has(name))
+    const removed = Array.from(controller.image.topics()).filter(({ name }) => !unchanged.has(name))
+    const created = Array.from(desired.values()).filter(({ name }) => !unchanged.has(name))
     const records = [
       ...removed.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
       ...revertingRecords(controller.image.records(), baseline.metadata),
@@ -94,8 +87,8 @@ async function restore(context: AgentContext, baseline: Baseline): Promise<void>
   const rejection = await controller.execute<string | null>('create_topics', decide, ({ errorMessage }) => errorMessage)
   if (rejection !== null) throw new Error(rejection)
   if (schemas === null || schemas.length === 0) return
-  const placed = schemas.map(record => ({ ...record, partition: 0, timestamp: undefined }))
-  await appendRecords(context, SCHEMAS_TOPIC, placed)
+  const schemaLog = schemas.map(record => ({ ...record, partition: 0, timestamp: undefined }))
+  await appendRecords(context, SCHEMAS_TOPIC, schemaLog)
 }
 
 async function isUnwritten({ parts }: AgentContext, { name, partitions }: TopicTemplate): Promise<boolean> {
@@ -113,10 +106,10 @@ async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<
 
 /** The records for a new `_schemas`; null if the present one has no change. */
 async function restoredSchemas(context: AgentContext, baseline: readonly NewRecord[]): Promise<NewRecord[] | null> {
-  const present = await schemaRecords(context, LEADER_TIMEOUT_MS)
-  if (isDeepStrictEqual(present, baseline)) return null
+  const current = await schemaRecords(context, LEADER_TIMEOUT_MS)
+  if (isDeepStrictEqual(current, baseline)) return null
   // A client may have cached an id, which must never come to mean another schema.
   const { idReservations } = await import('@streambus/schema-registry')
-  const restored = [...baseline, ...idReservations([...baseline, ...present])]
-  return isDeepStrictEqual(present, restored) ? null : restored
+  const restored = [...baseline, ...idReservations([...baseline, ...current])]
+  return isDeepStrictEqual(current, restored) ? null : restored
 }

@@ -36,10 +36,10 @@ export function topicRecords({ name, partitions, configs }: TopicTemplate, id: s
 
 /** Reverts the settings of brokers and groups, the ACLs, the SCRAM users and the quotas. */
 export function revertingRecords(
-  present: readonly MetadataRecord[],
-  wanted: readonly MetadataRecord[]
+  current: readonly MetadataRecord[],
+  desired: readonly MetadataRecord[]
 ): MetadataRecord[] {
-  const [before, after] = [byRemoval(present), byRemoval(wanted)]
+  const [before, after] = [byRemoval(current), byRemoval(desired)]
   const removals = [...before].flatMap(([key, { removal }]) => (after.has(key) ? [] : [removal]))
   const changes = [...after].filter(([key, { record }]) => !isDeepStrictEqual(record, before.get(key)?.record))
   return [...removals, ...changes.map(([, { record }]) => record)]

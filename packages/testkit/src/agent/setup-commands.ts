@@ -6,24 +6,14 @@ import { createTopicsApi, describeQuorumApi, metadataApi } from '@streambus/prot
 import { newTopicsOf, type TopicSchema, type Topics, throwIfNotCreated, topicEntries } from '../create-topics.ts'
 import type { AgentContext } from './context.ts'
 
-export interface SetupCommands {
-  /** Caps the replication factors at the number of live brokers. */
-  applySpec(spec: Spec): Promise<void>
-  /** Creates the topics that do not exist, and registers their schemas. */
-  setUpTopics(topics: Topics): Promise<void>
-  /** Whether this broker knows the topics, and serves the partitions that it leads. */
-  servesTopics(names: readonly string[]): Promise<boolean>
-  metricSamples(name: string): Promise<Sample[]>
-}
-
 const TIMEOUT_MS = 30_000
 /** Leaves the choice to the broker (KIP-464). */
 const BROKER_DEFAULT = -1
 
-export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: BrokerMetrics): SetupCommands {
+export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: BrokerMetrics) {
   const registerSchema = async (topic: string, schema: TopicSchema): Promise<void> => {
-    const [[type, given]] = Object.entries(schema) as [[string, object | string]]
-    const body = { schemaType: type.toUpperCase(), schema: typeof given === 'string' ? given : JSON.stringify(given) }
+    const [[type, value]] = Object.entries(schema) as [[string, object | string]]
+    const body = { schemaType: type.toUpperCase(), schema: typeof value === 'string' ? value : JSON.stringify(value) }
     const { status, text } = await admin().handleSchemaRequest({
       method: 'POST',
       path: `/subjects/${encodeURIComponent(`${topic}-value`)}/versions`,
@@ -36,12 +26,14 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
     throw new Error(`the schema of topic ${topic} was not registered: ${message}`)
   }
   return {
-    async applySpec(spec) {
+    /** Caps the replication factors at the number of live brokers. */
+    async applySpec(spec: Spec) {
       const { applyForTest, localTarget } = await import('@streambus/apply')
       await applyForTest(spec, localTarget(admin()))
     },
-    async setUpTopics(wanted) {
-      const topics = newTopicsOf(wanted).map(({ name, partitions, replicationFactor, configs = [] }) => ({
+    /** Creates the topics that do not exist, and registers their schemas. */
+    async setUpTopics(requested: Topics) {
+      const topics = newTopicsOf(requested).map(({ name, partitions, replicationFactor, configs = [] }) => ({
         name,
         numPartitions: partitions ?? BROKER_DEFAULT,
         replicationFactor: replicationFactor ?? BROKER_DEFAULT,
@@ -49,9 +41,10 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
         configs: [...configs]
       }))
       throwIfNotCreated((await admin().send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS })).topics)
-      for (const [topic, { schema }] of topicEntries(wanted)) if (schema) await registerSchema(topic, schema)
+      for (const [topic, { schema }] of topicEntries(requested)) if (schema) await registerSchema(topic, schema)
     },
-    async servesTopics(names) {
+    /** Whether this broker knows the topics, and serves the partitions that it leads. */
+    async servesTopics(names: readonly string[]) {
       const { controller, partitions } = parts()
       const isServed = (name: string): boolean =>
         controller.image
@@ -61,23 +54,14 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
           ) ?? false
       return names.every(isServed)
     },
-    metricSamples: name => samplesOf(metrics, name)
+    metricSamples: (name: string): Promise<Sample[]> => samplesOf(metrics, name)
   }
 }
 
-export interface ClusterCommands {
-  nodeId(): Promise<number>
-  /** The state according to this broker's metadata. */
-  membership(): Promise<{ readonly liveBrokers: number; readonly voters: number }>
-  /** Rejects unless a controller confirms that this broker has the latest metadata. */
-  isFenced(brokerId: number): Promise<boolean>
-  /** The leader according to this broker's metadata; −1 if the partition is unknown or has no leader. */
-  leaderOf(topic: string, partition: number): Promise<number>
-}
-
-export function clusterCommands({ nodeId, parts, admin }: AgentContext): ClusterCommands {
+export function clusterCommands({ nodeId, parts, admin }: AgentContext) {
   return {
     nodeId: async () => nodeId,
+    /** The state according to this broker's metadata. */
     async membership() {
       const { send } = admin()
       const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
@@ -85,12 +69,14 @@ export function clusterCommands({ nodeId, parts, admin }: AgentContext): Cluster
       const { brokers } = await send(metadataApi, { topics: [] })
       return { liveBrokers: brokers.length, voters: quorum.topics[0]?.partitions[0]?.currentVoters.length ?? 0 }
     },
-    async isFenced(brokerId) {
+    /** Rejects unless a controller confirms that this broker has the latest metadata. */
+    async isFenced(brokerId: number) {
       const { peers, controller } = parts()
       if (!(await peers.isUpToDate())) throw new Error('there is no controller')
       return controller.image.brokers.get(brokerId)?.isFenced === true
     },
-    leaderOf: async (topic, partition) =>
+    /** The leader according to this broker's metadata; −1 if the partition is unknown or has no leader. */
+    leaderOf: async (topic: string, partition: number) =>
       parts().controller.image.topicByName(topic)?.partitions[partition]?.leader ?? -1
   }
 }

@@ -11,21 +11,7 @@ const MARKERS_MS_MAX = 1_000
 /** Offsets by `topic-partition`. */
 export type EndOffsets = ReadonlyMap<string, number>
 /** Describes unfinished work, for which the caller must poll again. Null when the work is complete. */
-export type Pending = string | null
-
-export interface TimeCommands {
-  /** Skips that are known already are ignored. */
-  addTimeSkips(skips: readonly TimeSkip[]): Promise<void>
-  saveTimeSkips(): Promise<void>
-  forgetTimeSkips(): Promise<void>
-  /** For the partitions led here: the offset that the high watermark will reach without further writes. */
-  leaderEndOffsets(): Promise<EndOffsets>
-  /** Whether every leader is among those that reported `ends`, and this broker's in-sync replicas have reached them. */
-  checkReplicated(ends: EndOffsets): Promise<Pending>
-  expireCoordinatorState(): Promise<Pending>
-  /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
-  expireLogs(): Promise<void>
-}
+export type PendingWork = string | null
 
 /** The time that `advanceTime` has skipped on one broker. */
 export class SkippedTime {
@@ -83,24 +69,28 @@ export class CatchingUpBroker extends Broker {
   }
 }
 
-export function timeCommands(context: AgentContext, time: SkippedTime): TimeCommands {
+export function timeCommands(context: AgentContext, time: SkippedTime) {
   const { parts } = context
   return {
-    addTimeSkips: async skips => time.add(skips),
+    /** Skips that are known already are ignored. */
+    addTimeSkips: async (skips: readonly TimeSkip[]) => time.add(skips),
     saveTimeSkips: async () => time.save(),
     forgetTimeSkips: async () => time.forget(),
-    async leaderEndOffsets() {
+    /** For the partitions led here: the offset that the high watermark will reach without further writes. */
+    async leaderEndOffsets(): Promise<EndOffsets> {
       const { partitions } = parts()
       const ends = new Map<string, number>()
       for (const { topic, index } of partitions.offline()) ends.set(`${topic}-${index}`, 0)
-      for (const { replica, isUnderMinIsr: isShortOfReplicas } of partitions.leaderships()) {
-        const end = isShortOfReplicas ? replica.highWatermark : replica.log.logEndOffset
+      for (const { replica, isUnderMinIsr } of partitions.leaderships()) {
+        const end = isUnderMinIsr ? replica.highWatermark : replica.log.logEndOffset
         ends.set(`${replica.topic}-${replica.index}`, end)
       }
       return ends
     },
-    checkReplicated: async ends => checkReplicated(context, ends),
+    /** Whether every leader is listed in `ends`, and this broker's in-sync replicas have reached those offsets. */
+    checkReplicated: async (ends: EndOffsets) => checkReplicated(context, ends),
     expireCoordinatorState: () => expireCoordinatorState(context, time.clock),
+    /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
     async expireLogs() {
       await parts().maintenance.catchUp()
       parts().shares.catchUp()
@@ -108,7 +98,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
   }
 }
 
-function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): Pending {
+function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): PendingWork {
   const { controller, partitions } = parts()
   for (const topic of controller.image.topics()) {
     for (const { index, leader, isr } of topic.partitions) {
@@ -125,8 +115,8 @@ function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): Pen
   return null
 }
 
-async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<Pending> {
-  const late = Promise.withResolvers<Pending>()
+async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<PendingWork> {
+  const late = Promise.withResolvers<PendingWork>()
   const pending = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
   const timer = clock.after(MARKERS_MS_MAX, () => late.resolve(pending))
   try {

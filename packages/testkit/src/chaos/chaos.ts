@@ -50,7 +50,7 @@ export async function chaos<Target extends ChaosTarget = TestBroker>(
 ): Promise<ChaosResult> {
   if (typeof test !== 'function') throw new TypeError('chaos takes options and a test function')
   checkOptions('chaos', options, OPTIONS)
-  const { schedule, signal, start = startInMemory as () => Promise<never> } = options
+  const { schedule, signal, start = () => startBroker({ memory: true }) as Promise<never> } = options
   if (schedule !== undefined) checkSchedule(schedule)
   const seed = seedFromEnvironment() ?? checkedInteger('seed', options.seed ?? nodePrng.u32(), 0, SEED_MAX)
   const runs = checkedInteger('runs', options.runs ?? (schedule === undefined ? 20 : 1), 1)
@@ -69,10 +69,6 @@ export async function chaos<Target extends ChaosTarget = TestBroker>(
     )
   }
   return { seed, runs, injected }
-}
-
-function startInMemory(): Promise<TestBroker> {
-  return startBroker({ memory: true })
 }
 
 function seedFromEnvironment(): number | null {

@@ -5,8 +5,20 @@ import { type ChaosFault, printFault } from './schedule.ts'
 /** The broker ignores `STREAMBUS_TEST_*`, but fails to start with any other unknown `STREAMBUS_*` variable. */
 export const SEED_VARIABLE = 'STREAMBUS_TEST_SEED'
 
+const EFFECTS: Readonly<Record<ChaosFault['fault'], string>> = {
+  error: 'the request is rejected',
+  delay: 'the response is delayed',
+  throttle: 'the client is throttled',
+  disconnect: 'the connection closes before the request is handled',
+  dropResponse: 'the request is handled, but its response is lost',
+  rebalance: 'the group rebalances',
+  moveLeader: 'the partition gets another leader',
+  moveCoordinator: 'another broker becomes the coordinator',
+  crash: 'the application crashes before it receives the response'
+}
+
 /** @internal */
-export interface Finding {
+export interface ChaosFailure {
   readonly seed: number
   /** The number of faults in the first failed run. */
   readonly injected: number
@@ -25,17 +37,17 @@ export class ChaosError extends Error {
   readonly schedule: readonly ChaosFault[]
 
   /** @internal */
-  constructor(finding: Finding) {
-    super(messageOf(finding), { cause: finding.cause })
-    this.seed = finding.seed
-    this.schedule = finding.faults
+  constructor(failure: ChaosFailure) {
+    super(messageOf(failure), { cause: failure.cause })
+    this.seed = failure.seed
+    this.schedule = failure.faults
   }
 }
 
-function messageOf({ seed, injected, faults, shrinking, isReproduced, cause }: Finding): string {
+function messageOf({ seed, injected, faults, shrinking, isReproduced, cause }: ChaosFailure): string {
   const reason = cause instanceof Error ? cause.message : inspect(cause)
   if (faults.length === 0) return `the test fails without any fault (seed ${seed}): ${reason}`
-  const list = ['schedule: [', ...faults.map(fault => `  ${printFault(fault)}, // ${effectOf(fault)}`), ']']
+  const list = ['schedule: [', ...faults.map(fault => `  ${printFault(fault)}, // ${EFFECTS[fault.fault]}`), ']']
   if (shrinking === 'replay') return [`the test failed under the given schedule: ${reason}`, ...list].join('\n')
   return [
     `the test failed with seed ${seed}: ${reason}`,
@@ -46,27 +58,4 @@ function messageOf({ seed, injected, faults, shrinking, isReproduced, cause }: F
     ...(isReproduced ? [] : ['The failure did not occur again, so it also depends on timing.']),
     `To repeat the whole run, set ${SEED_VARIABLE}=${seed}.`
   ].join('\n')
-}
-
-function effectOf(fault: ChaosFault): string {
-  switch (fault.fault) {
-    case 'error':
-      return 'the request is rejected'
-    case 'delay':
-      return 'the response is delayed'
-    case 'throttle':
-      return 'the client is throttled'
-    case 'disconnect':
-      return 'the connection closes before the request is handled'
-    case 'dropResponse':
-      return 'the request is handled, but its response is lost'
-    case 'rebalance':
-      return 'the group rebalances'
-    case 'moveLeader':
-      return 'the partition gets another leader'
-    case 'moveCoordinator':
-      return 'another broker becomes the coordinator'
-    case 'crash':
-      return 'the application crashes before it receives the response'
-  }
 }

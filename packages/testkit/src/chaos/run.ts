@@ -66,7 +66,7 @@ async function runOn<Target extends ChaosTarget>(
   const cleanups: (() => unknown)[] = []
   const errors: unknown[] = []
   const step = (what: string, work: () => unknown): Promise<unknown> =>
-    withTimeout(work, { what, timeoutMs }).catch(error => errors.push(error))
+    withTimeout(work, what, timeoutMs).catch(error => errors.push(error))
   let isCleaned = false
   const defer = (cleanup: () => unknown): void => {
     // A test that has timed out may still be creating clients.
@@ -91,10 +91,7 @@ async function runOn<Target extends ChaosTarget>(
   return { injected: [...injector.injected], failure }
 }
 
-async function withTimeout(
-  work: () => unknown,
-  { what, timeoutMs }: { readonly what: string; readonly timeoutMs: number }
-): Promise<void> {
+async function withTimeout(work: () => unknown, what: string, timeoutMs: number): Promise<void> {
   const { promise, reject } = Promise.withResolvers<never>()
   const timer = nodeClock.after(timeoutMs, () => reject(new RunTimeout(`${what} timed out after ${timeoutMs} ms`)))
   try {

@@ -25,8 +25,12 @@ export async function committedOffsets(rig: Rig, group: string): Promise<Committ
   )
 }
 
-export async function waitForLag(rig: Rig, group: string, wanted: number | WaitForLagOptions = {}): Promise<void> {
-  const options = typeof wanted === 'number' ? { max: wanted } : wanted
+export async function waitForLag(
+  rig: Rig,
+  group: string,
+  maxOrOptions: number | WaitForLagOptions = {}
+): Promise<void> {
+  const options = typeof maxOrOptions === 'number' ? { max: maxOrOptions } : maxOrOptions
   checkArgument('waitForLag: the group', group, NAME)
   checkFields('waitForLag', options, LAG_OPTIONS)
   const { max = 0, topics, timeoutMs = WAIT_TIMEOUT_MS } = options
@@ -38,18 +42,18 @@ async function observeLag(
   rig: Rig,
   group: string,
   max: number,
-  given: readonly string[] | undefined
+  topicFilter: readonly string[] | undefined
 ): Promise<Observation<null>> {
   const agent = await currentAgent(rig)
   const state = await agent.groupState(group)
-  if (state === null) return observeQueue(await agent.queueBacklogs(group), max, given)
+  if (state === null) return observeQueue(await agent.queueBacklogs(group), max, topicFilter)
   const assigned = state.members.flatMap(member => [...member.assigned.keys()])
-  const topics = [...new Set(given ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
+  const topics = [...new Set(topicFilter ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
   if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
   const lags = await agent.partitionLags(group, topics, state.offsets)
   const total = lags.reduce((sum, lag) => sum + recordsBehind(lag), 0)
   // A rebalance may assign a topic that the group has not consumed yet.
-  const areTopicsKnown = given !== undefined || state.state === 'Stable' || state.state === 'Empty'
+  const areTopicsKnown = topicFilter !== undefined || state.state === 'Stable' || state.state === 'Empty'
   if (total <= max && areTopicsKnown) return { value: null }
   const summary = Number.isNaN(total) ? 'unknown' : `${total}${areTopicsKnown ? '' : ' during a rebalance'}`
   const behind = lags.filter(lag => recordsBehind(lag) !== 0)
@@ -61,13 +65,13 @@ async function observeLag(
 function observeQueue(
   all: readonly QueueBacklog[] | null,
   max: number,
-  given: readonly string[] | undefined
+  topicFilter: readonly string[] | undefined
 ): Observation<null> {
   if (all === null) return { seen: 'the group does not exist' }
-  const missing = given?.find(name => !all.some(({ topic }) => topic === name))
+  const missing = topicFilter?.find(name => !all.some(({ topic }) => topic === name))
   if (missing !== undefined || all.length === 0)
     return { seen: `the share group does not consume ${missing ?? 'any topic'} yet` }
-  const behind = all.filter(({ topic, jobs }) => jobs !== 0 && given?.includes(topic) !== false)
+  const behind = all.filter(({ topic, jobs }) => jobs !== 0 && topicFilter?.includes(topic) !== false)
   const total = behind.reduce((sum, { jobs }) => sum + (jobs ?? Number.NaN), 0)
   if (total <= max) return { value: null }
   const lines = behind

@@ -37,6 +37,31 @@ export async function poll<T>(
   }
 }
 
+/** What `retryWhilePending` is still waiting for. */
+export class Pending {
+  readonly reason: string
+
+  constructor(reason = '') {
+    this.reason = reason
+  }
+}
+
+/** Unlike `poll`, lets every attempt finish. On a timeout, throws `${message} … s`, with the last reason. */
+export async function retryWhilePending<T>(
+  message: string,
+  { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
+  attempt: () => Promise<T | Pending>
+): Promise<T> {
+  const deadlineMs = nodeClock.monotonicMs() + timeoutMs
+  for (;;) {
+    const result = await attempt()
+    if (!(result instanceof Pending)) return result
+    if (nodeClock.monotonicMs() > deadlineMs)
+      throw new Error(`${message} ${timeoutMs / 1000} s${result.reason === '' ? '' : `: ${result.reason}`}`)
+    await sleep(nodeClock, intervalMs)
+  }
+}
+
 /** Turns a transient error, such as a missing topic or a failover, into an observation, so that polling continues. */
 export function errorAsObservation(error: Error): { readonly seen: string } {
   return { seen: error.message }

@@ -26,10 +26,10 @@ const FIELDS: Readonly<Record<keyof RecordToProduce, Rule>> = {
 export async function produce(
   rig: Rig,
   topic: string,
-  given: Producible | readonly Producible[]
+  input: Producible | readonly Producible[]
 ): Promise<ProducedRecord[]> {
   checkArgument('produce: the topic', topic, NAME)
-  const records = (Array.isArray(given) ? given : [given]).map(checkedRecord)
+  const records = (Array.isArray(input) ? input : [input]).map(checkedRecord)
   const agent = await currentAgent(rig)
   const encodedField = (field: 'key' | 'value'): Promise<(Uint8Array | null)[]> =>
     encodeAll(agent, { topic, field }, records)
@@ -50,7 +50,7 @@ export async function produce(
 
 function checkedRecord(record: unknown): RecordToProduce {
   if (typeof record === 'string' || types.isUint8Array(record)) return { value: record }
-  const hasValue = (given: unknown): boolean => isPlainObject(given) && given['value'] !== undefined
+  const hasValue = (input: unknown): boolean => isPlainObject(input) && input['value'] !== undefined
   checkArgument('produce: a record', record, [hasValue, 'a string, bytes or { value: … } (null for a tombstone)'])
   checkFields('produce', record, FIELDS)
   return record as RecordToProduce

@@ -36,9 +36,9 @@ export async function records<Value>(
 export async function waitForRecords<Value>(
   rig: Rig,
   topic: string,
-  wanted: number | WaitForRecordsOptions<Value> = {}
+  countOrOptions: number | WaitForRecordsOptions<Value> = {}
 ): Promise<TopicRecord<Value>[]> {
-  const options = typeof wanted === 'number' ? { count: wanted } : wanted
+  const options = typeof countOrOptions === 'number' ? { count: countOrOptions } : countOrOptions
   checkArgument('waitForRecords: the topic', topic, NAME)
   checkFields('waitForRecords', options, { count: COUNT, timeoutMs: COUNT, ...OPTIONS })
   const { count = 1, timeoutMs = WAIT_TIMEOUT_MS, where } = options
@@ -95,8 +95,9 @@ class TopicReader<Value> {
   describe(selectedCount: number): string {
     const count = this.#records.length
     const summary = [`found ${this.#options.where === undefined ? count : `${selectedCount} among ${count}`}`]
-    const heldBack = this.#last?.heldBack ?? []
-    if (heldBack.length > 0) summary.push(`an open transaction hides more in partition ${heldBack.join(', ')}`)
+    const unstablePartitions = this.#last?.unstablePartitions ?? []
+    if (unstablePartitions.length > 0)
+      summary.push(`an open transaction hides more in partition ${unstablePartitions.join(', ')}`)
     if (count > RECORDS_SHOWN) summary.push(`the latest ${RECORDS_SHOWN} are`)
     const latest = this.#records.toSorted((a, b) => a.timestamp - b.timestamp).slice(-RECORDS_SHOWN)
     const lines = latest.map(

@@ -88,8 +88,8 @@ export function toJson(root: unknown, schemaType = 'JSON'): string {
     if (typeof value === 'bigint') return rawJSON(String(value))
     if (isOpaque(value)) throw new TypeError(`contains ${kindOf(value)}, which has no JSON form`)
     if (schemaType === 'JSON') return value
-    const given = this[name]
-    if (types.isUint8Array(given)) return Buffer.from(given).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')
+    const original = this[name]
+    if (types.isUint8Array(original)) return Buffer.from(original).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')
     return typeof value === 'number' && !Number.isFinite(value) ? String(value) : value
   }) as string | undefined
   if (json === undefined) throw new TypeError(`is a ${typeof root}, which has no JSON form`)

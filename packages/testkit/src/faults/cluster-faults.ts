@@ -1,26 +1,17 @@
 // The faults that change the cluster: each acts through the agents, and waits until it has taken effect.
+
 import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/base/scheduling'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { BrokerState, CoordinatorKey, PartitionState } from '../agent/faults/cluster-fault-commands.ts'
+import { Pending, retryWhilePending } from '../direct/poll.ts'
 import type { Rig } from '../rig/rig.ts'
 import { canReach } from './fault-state.ts'
 import type { FaultHandle } from './types.ts'
 
-const WAIT_MS_MAX = 60_000
-const POLL_MS = 10
+const WAIT = { timeoutMs: 60_000, intervalMs: 10 }
 
 interface Node extends BrokerState {
   readonly agent: AgentCommands
-}
-
-/** What a poll is still waiting for. */
-class Pending {
-  readonly reason: string
-
-  constructor(reason: string) {
-    this.reason = reason
-  }
 }
 
 export class ClusterFaults {
@@ -38,7 +29,7 @@ export class ClusterFaults {
     if (started === 'share') throw new Error(`cannot ${action}: a share group has no rebalances`)
     if (started === 'classic') return
     // A dead member never revokes its partitions, so limit how long the other members stay without an assignment.
-    const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX / 2
+    const untilMs = nodeClock.monotonicMs() + WAIT.timeoutMs / 2
     await this.#onCoordinator(action, key, async agent => {
       const isDone = await agent.finishRebalance(group, started.epoch, nodeClock.monotonicMs() > untilMs)
       return isDone || new Pending('a member has not sent a heartbeat')
@@ -200,14 +191,6 @@ export class ClusterFaults {
   }
 }
 
-async function until<T>(action: string, poll: () => Promise<T | Pending>): Promise<T> {
-  const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX
-  for (;;) {
-    const result = await poll()
-    if (!(result instanceof Pending)) return result
-    if (nodeClock.monotonicMs() > untilMs) {
-      throw new Error(`cannot ${action} within ${WAIT_MS_MAX / 1000} s: ${result.reason}`)
-    }
-    await sleep(nodeClock, POLL_MS)
-  }
+function until<T>(action: string, attempt: () => Promise<T | Pending>): Promise<T> {
+  return retryWhilePending(`cannot ${action} within`, WAIT, attempt)
 }

@@ -23,11 +23,12 @@ export function createFaults(rig: Rig): Faults {
     rebalance: async group => cluster.rebalance(text('group', group)),
     moveLeader: async (topic, partition = 0) =>
       cluster.moveLeader(text('topic', topic), checkedInteger('partition', partition, 0)),
-    async moveCoordinator(of) {
-      checkFields('faults.moveCoordinator', of, ['group', 'transactionalId'])
-      if (Object.keys(of).length !== 1) throw new TypeError('faults.moveCoordinator takes a group or a transactionalId')
-      if ('group' in of) return cluster.moveCoordinator({ type: 'groups', key: text('group', of.group) })
-      return cluster.moveCoordinator({ type: 'transactions', key: text('transactionalId', of.transactionalId) })
+    async moveCoordinator(target) {
+      checkFields('faults.moveCoordinator', target, ['group', 'transactionalId'])
+      if (Object.keys(target).length !== 1)
+        throw new TypeError('faults.moveCoordinator takes a group or a transactionalId')
+      if ('group' in target) return cluster.moveCoordinator({ type: 'groups', key: text('group', target.group) })
+      return cluster.moveCoordinator({ type: 'transactions', key: text('transactionalId', target.transactionalId) })
     },
     fenceProducer: async transactionalId => cluster.fenceProducer(text('transactionalId', transactionalId)),
     fillDisk: async nodeIds => cluster.fillDisk(nodeIds === undefined ? null : nodeIdList(nodeIds)),
@@ -60,10 +61,10 @@ async function arm(
   return rig.faults.arm({ ...rule, kind } as RequestFilter & RuleAction, limit)
 }
 
-function checkFields(call: string, given: unknown, known: readonly string[]): void {
+function checkFields(call: string, value: unknown, known: readonly string[]): void {
   const fields = known.join(', ')
-  if (typeof given !== 'object' || given === null) throw new TypeError(`${call} takes an object with ${fields}`)
-  const unknown = Object.keys(given).find(name => !known.includes(name))
+  if (typeof value !== 'object' || value === null) throw new TypeError(`${call} takes an object with ${fields}`)
+  const unknown = Object.keys(value).find(name => !known.includes(name))
   if (unknown !== undefined) throw new TypeError(`${call} has no option '${unknown}'; it takes ${fields}`)
 }
 
@@ -75,20 +76,20 @@ function checkFilter({ api, topic, clientId }: RequestFilter): void {
   if (api !== undefined && !namesTopics(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
 }
 
-function checkName(field: string, given: unknown, names: readonly string[]): void {
-  if (names.includes(text(field, given))) return
+function checkName(field: string, value: unknown, names: readonly string[]): void {
+  if (names.includes(text(field, value))) return
   const letters = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '')
-  const meant = names.find(name => letters(name) === letters(given as string))
-  const advice = meant === undefined ? `use one of ${names.join(', ')}` : `did you mean '${meant}'?`
-  throw new TypeError(`unknown ${field} ${inspect(given)}; ${advice}`)
+  const suggestion = names.find(name => letters(name) === letters(value as string))
+  const advice = suggestion === undefined ? `use one of ${names.join(', ')}` : `did you mean '${suggestion}'?`
+  throw new TypeError(`unknown ${field} ${inspect(value)}; ${advice}`)
 }
 
-function text(field: string, given: unknown): string {
-  if (typeof given === 'string' && given !== '') return given
-  throw new TypeError(`${field} must be a non-empty string, not ${inspect(given)}`)
+function text(field: string, value: unknown): string {
+  if (typeof value === 'string' && value !== '') return value
+  throw new TypeError(`${field} must be a non-empty string, not ${inspect(value)}`)
 }
 
-function nodeIdList(given: unknown): number[] {
-  if (Array.isArray(given) && given.length > 0) return given.map(nodeId => checkedInteger('a node id', nodeId, 0))
-  throw new TypeError(`nodeIds must be a non-empty list, such as [1], not ${inspect(given)}`)
+function nodeIdList(value: unknown): number[] {
+  if (Array.isArray(value) && value.length > 0) return value.map(nodeId => checkedInteger('a node id', nodeId, 0))
+  throw new TypeError(`nodeIds must be a non-empty list, such as [1], not ${inspect(value)}`)
 }

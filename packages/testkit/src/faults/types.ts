@@ -46,7 +46,7 @@ export interface Faults {
   /** Makes another in-sync replica the leader, and resolves with its node id. Default: partition 0. */
   moveLeader(topic: string, partition?: number): Promise<number>
   /** Resolves with the node id of the new coordinator, once it has loaded its state. */
-  moveCoordinator(of: { readonly group: string } | { readonly transactionalId: string }): Promise<number>
+  moveCoordinator(target: { readonly group: string } | { readonly transactionalId: string }): Promise<number>
   /** Bumps the producer epoch and aborts the open transaction, as a second producer with this id would. */
   fenceProducer(transactionalId: string): Promise<void>
   /** Leaves no free space on the disks of these brokers. Default: all brokers. */

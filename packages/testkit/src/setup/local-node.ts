@@ -115,13 +115,13 @@ export class LocalNode implements BrokerNode {
 
   async #brokerOptions(cancelled: AbortSignal): Promise<BrokerOptions> {
     const { starter, memory, isTemporary, prng = nodePrng, clock = nodeClock } = this.#options
-    const given = await loadConfig({ flags: this.#settings, flagsFrom: starter })
-    if (memory) this.#disk ??= memoryStorage(given.values['log.dirs'])
+    const config = await loadConfig({ flags: this.#settings, flagsFrom: starter })
+    if (memory) this.#disk ??= memoryStorage(config.values['log.dirs'])
     const storage = this.#disk === undefined ? { disk: nodeDisk } : onDisk(this.#disk, clock)
-    const { log, control } = this.#createLog(given, clock)
+    const { log, control } = this.#createLog(config, clock)
     return {
       ...storage,
-      config: await identified(given, { disk: storage.disk, clock, prng, log: () => log, cancelled }),
+      config: await identified(config, { disk: storage.disk, clock, prng, log: () => log, cancelled }),
       clock,
       ...(isTemporary === true && { historyBackend: null }),
       prng,

@@ -1,14 +1,14 @@
 // The steps that all three starters share: validation, settings, startup, topics and cleanup.
+
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { Spec } from '@streambus/apply'
 import { microtask } from '@streambus/base'
-import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/base/scheduling'
 import { registerSamples, type Sample } from '@streambus/metrics'
 import type { Registry } from 'prom-client'
 import { topicEntries } from '../create-topics.ts'
+import { Pending, retryWhilePending } from '../direct/poll.ts'
 import { recordBaseline } from '../direct/reset.ts'
 import { requireSupportedNode } from '../node-version.ts'
 import { Rig } from '../rig/rig.ts'
@@ -41,8 +41,7 @@ export interface Plan<Node> {
 }
 
 const MEMORY_DIRECTORY = '/data'
-const READY_MS_MAX = 120_000
-const POLL_MS = 5
+const WAIT = { timeoutMs: 120_000, intervalMs: 5 }
 
 export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly rig = new Rig()
@@ -56,7 +55,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly #reported = new WeakSet<Error>()
   #collect: (name: string) => Promise<readonly Sample[]> = name => this.#collectFromAgents(name)
   #registry: Registry | undefined
-  #leaveRegistry: (() => void) | null = null
+  #removeSamples: (() => void) | null = null
   #isStopped = false
 
   private constructor(options: SetupOptions, plan: Plan<Node>) {
@@ -103,12 +102,12 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   /** Restarts a broker on its data. */
   async restart(node: Node): Promise<void> {
     if (this.#isStopped) this.#reopen()
-    this.#joinRegistry()
+    this.#registerMetrics()
     await node.start()
   }
 
   kill(): Promise<void> {
-    this.#leave()
+    this.#unregisterMetrics()
     return allSettled(this.nodes.map(node => node.kill()))
   }
 
@@ -143,7 +142,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   async #restartDownBrokers(): Promise<void> {
     if (this.#isStopped) throw new Error('reset() was called after stop()')
-    this.#joinRegistry()
+    this.#registerMetrics()
     const down = this.nodes.filter(({ agent }) => agent === null)
     await allSettled(down.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
@@ -167,7 +166,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     this.nodes.push(...nodes.map((node, index) => node.create({ ...shared, settings: all[index] as Settings })))
     this.rig.nodes.push(...this.nodes)
     if (collect !== undefined) this.#collect = name => collect(this.nodes[0] as Node, name)
-    this.#joinRegistry()
+    this.#registerMetrics()
   }
 
   async #createResources(spec: Spec | null): Promise<void> {
@@ -184,15 +183,15 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     })
   }
 
-  #joinRegistry(): void {
+  #registerMetrics(): void {
     const { registry } = this.#options
-    if (registry !== undefined) this.#leaveRegistry ??= registerSamples(registry, this.#collect, 'own')
+    if (registry !== undefined) this.#removeSamples ??= registerSamples(registry, this.#collect, 'own')
   }
 
   /** Frees the caller's registry for another broker. */
-  #leave(): void {
-    this.#leaveRegistry?.()
-    this.#leaveRegistry = null
+  #unregisterMetrics(): void {
+    this.#removeSamples?.()
+    this.#removeSamples = null
   }
 
   /** A broker that is down has no series, as in Prometheus. */
@@ -207,7 +206,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   #onFatal(error: Error): void {
     const { onFatal } = this.#options
-    if (this.nodes.length === 1) this.#leave()
+    if (this.nodes.length === 1) this.#unregisterMetrics()
     // Outside the broker's stack, so that an exception of the callback cannot interrupt the shutdown.
     if (onFatal !== undefined) microtask(() => onFatal(error))
   }
@@ -230,14 +229,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 }
 
 /** Polls until `check` returns a value. */
-export async function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
-  const untilMs = nodeClock.monotonicMs() + READY_MS_MAX
-  for (;;) {
-    const found = await check()
-    if (found !== null) return found
-    if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
-    await sleep(nodeClock, POLL_MS)
-  }
+export function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
+  return retryWhilePending<T>(`${problem} within`, WAIT, async () => (await check()) ?? new Pending())
 }
 
 /** Waits for all, and then rejects with the first error. */

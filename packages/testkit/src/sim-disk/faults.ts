@@ -9,7 +9,7 @@ export interface Fault {
   /** For `write`: this many bytes reach the file first, as on a nearly full disk. Default 0. */
   readonly shortBytes?: number
   /** For `read` and `write`: only an access that touches these bytes, `until` exclusive, is hit. Default: every one. */
-  readonly range?: { readonly from: number; readonly until: number }
+  readonly range?: ByteRange
   /**
    * For `sync`: the pages that could not be written count as clean afterwards, as on Linux. Reads show them, a later
    * sync succeeds, and a power loss restores the old contents. Default false: they stay dirty.
@@ -32,8 +32,8 @@ export interface ByteRange {
 /** The injected faults of one disk. A process kill clears one-time faults, but not bad sectors. */
 export class Faults {
   #armed: Armed[] = []
-  readonly #skippedSyncs: { path: string }[] = []
-  readonly #stalls: { path: string; waiting: (() => void)[] }[] = []
+  readonly #skippedSyncs = new Set<{ path: string }>()
+  readonly #stalls = new Set<{ path: string; waiting: (() => void)[] }>()
 
   /** Adds a fault, and returns a function that removes it. */
   arm(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
@@ -60,28 +60,28 @@ export class Faults {
   }
 
   skipSyncs(path: string): () => void {
-    const skipSyncs = { path }
-    this.#skippedSyncs.push(skipSyncs)
-    return () => remove(this.#skippedSyncs, skipSyncs)
+    const rule = { path }
+    this.#skippedSyncs.add(rule)
+    return () => void this.#skippedSyncs.delete(rule)
   }
 
   skipsSync(path: string): boolean {
-    return this.#skippedSyncs.some(skipSyncs => path.includes(skipSyncs.path))
+    return [...this.#skippedSyncs].some(rule => path.includes(rule.path))
   }
 
   /** Stalls matching fsyncs. Returns a function that ends the stall and completes them. */
   stall(path: string): () => void {
     const stall = { path, waiting: [] as (() => void)[] }
-    this.#stalls.push(stall)
+    this.#stalls.add(stall)
     return () => {
-      remove(this.#stalls, stall)
+      this.#stalls.delete(stall)
       for (const finish of stall.waiting.splice(0)) finish()
     }
   }
 
   /** True when `finish` will be called at the end of a stall. */
   isStalled(path: string, finish: () => void): boolean {
-    const stall = this.#stalls.find(each => path.includes(each.path))
+    const stall = [...this.#stalls].find(each => path.includes(each.path))
     stall?.waiting.push(finish)
     return stall !== undefined
   }
@@ -89,9 +89,4 @@ export class Faults {
 
 function overlaps({ range }: Fault, touched: ByteRange | undefined): boolean {
   return range === undefined || touched === undefined || (touched.from < range.until && touched.until > range.from)
-}
-
-function remove<T>(list: T[], item: T): void {
-  const index = list.indexOf(item)
-  if (index >= 0) list.splice(index, 1)
 }

@@ -7,7 +7,7 @@ export interface Sequence {
   next: number
 }
 
-/** One unsynced change of a file, which a power loss keeps or drops independently. `truncate` is a truncation. */
+/** One unsynced change of a file, which a power loss keeps or drops independently. `cut` is a truncation. */
 export interface FileChange {
   readonly sequence: number
   readonly kind: 'sector' | 'size' | 'cut'
@@ -166,8 +166,8 @@ export class MemoryInode {
   /** The file after a power loss that keeps `keepBytes` of the unsynced appended bytes, and no unsynced overwrite. */
   imageWithTail(sequence: Sequence, keepBytes: (unsyncedBytes: number) => number): MemoryInode {
     const unsynced = Math.max(0, this.size - this.#durableSize)
-    const kept = Math.min(unsynced, Math.max(0, keepBytes(unsynced)))
-    const content = Buffer.alloc(this.#durableSize + kept)
+    const survivingBytes = Math.min(unsynced, Math.max(0, keepBytes(unsynced)))
+    const content = Buffer.alloc(this.#durableSize + survivingBytes)
     this.#live.copy(content, 0, 0, Math.min(this.size, content.length))
     this.#durable.copy(content, 0, 0, this.#durableSize)
     return new MemoryInode(this.id, sequence, content)

@@ -32,34 +32,13 @@ export interface PartitionState {
   readonly isLocalLeader: boolean
 }
 
-export interface ClusterFaultCommands extends CoordinatorCommands {
-  brokerState(): Promise<BrokerState>
-  partitionState(topic: string, partition: number): Promise<PartitionState | null>
-  /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
-  electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string>
-}
+type RebalanceStart = 'no-members' | 'share' | 'classic' | { readonly epoch: number }
 
-interface CoordinatorCommands {
-  /** Creates the internal topic if necessary; null if that fails. */
-  coordinatorPartition(key: CoordinatorKey): Promise<{ readonly topic: string; readonly partition: number } | null>
-  /** This broker is the coordinator, and has loaded its state. */
-  isCoordinator(key: CoordinatorKey): Promise<boolean>
-  /**
-   * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
-   * `finishRebalance` must follow with the returned epoch.
-   */
-  startRebalance(groupId: string): Promise<'no-members' | 'share' | 'classic' | { readonly epoch: number }>
-  /** Lets the coordinator compute new targets once all members were told to revoke, or if `isForced`. */
-  finishRebalance(groupId: string, epoch: number, isForced: boolean): Promise<boolean>
-  /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
-  fence(transactionalId: string): Promise<boolean>
-}
-
-export function clusterFaultCommands(context: AgentContext): ClusterFaultCommands {
+export function clusterFaultCommands(context: AgentContext) {
   const { nodeId, parts, admin } = context
   return {
     ...coordinatorCommands(context),
-    async brokerState() {
+    async brokerState(): Promise<BrokerState> {
       const { controller, quorum } = parts()
       const brokers = Array.from(controller.image.brokers.values(), broker => ({
         nodeId: broker.nodeId,
@@ -68,22 +47,17 @@ export function clusterFaultCommands(context: AgentContext): ClusterFaultCommand
       }))
       return { nodeId, voters: quorum.status.voters.map(voter => voter.nodeId), brokers }
     },
-    async partitionState(topic, partition) {
+    async partitionState(topic: string, partition: number): Promise<PartitionState | null> {
       const { controller, partitions } = parts()
       const found = controller.image.topicByName(topic)?.partitions[partition]
       if (found === undefined) return null
       const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = found
       const isLocalLeader = typeof partitions.leader(topic, partition) !== 'string'
-      return {
-        leader,
-        partitionEpoch,
-        replicas,
-        isr,
-        isReassigning: adding.length + removing.length > 0,
-        isLocalLeader
-      }
+      const isReassigning = adding.length + removing.length > 0
+      return { leader, partitionEpoch, replicas, isr, isReassigning, isLocalLeader }
     },
-    async electFirst(topic, partition, replicas) {
+    /** Reorders the replicas and elects the first, so that leader balancing keeps it. Resolves with the outcome. */
+    async electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string> {
       const { send } = admin()
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }]
       const reordered = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
@@ -98,38 +72,42 @@ export function clusterFaultCommands(context: AgentContext): ClusterFaultCommand
   }
 }
 
-function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
+function coordinatorCommands({ parts }: AgentContext) {
   return {
-    async coordinatorPartition({ type, key }) {
+    /** Creates the internal topic if necessary; null if that fails. */
+    async coordinatorPartition({ type, key }: CoordinatorKey) {
       const { topic, runtime } = parts().coordinators[type]
       await topic.ensure()
       const partition = runtime.partitionOf(key)
       return partition < 0 ? null : { topic: topic.name, partition }
     },
-    isCoordinator: async ({ type, key }) => parts().coordinators[type].runtime.shardOf(key) !== null,
-    startRebalance: groupId =>
-      parts().coordinators.groups.runtime.execute<'no-members' | 'share' | 'classic' | { epoch: number }>(
-        groupId,
-        (shard, nowMs) => {
-          const group = shard.find(groupId)
-          if (group === undefined || group.isEmpty) return { records: [], response: 'no-members' }
-          if (group.type === 'share') return { records: [], response: 'share' }
-          if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), response: 'classic' }
-          const epoch = group.epoch + 1
-          const targets = Array.from(
-            group.members.keys(),
-            memberId => ({ kind: 'target-member', groupId, memberId, value: { topicPartitions: [] } }) as const
-          )
-          const records = [
-            { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
-            ...targets,
-            // Without a timestamp, the assignment interval does not delay the next target.
-            { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
-          ] as const
-          return { records, response: { epoch } }
-        }
-      ),
-    finishRebalance: (groupId, epoch, isForced) =>
+    /** This broker is the coordinator, and has loaded its state. */
+    isCoordinator: async ({ type, key }: CoordinatorKey) => parts().coordinators[type].runtime.shardOf(key) !== null,
+    /**
+     * A new epoch alone would change nothing for the members of a KIP-848 group, so they get empty target assignments.
+     * `finishRebalance` must follow with the returned epoch.
+     */
+    startRebalance: (groupId: string) =>
+      parts().coordinators.groups.runtime.execute<RebalanceStart>(groupId, (shard, nowMs) => {
+        const group = shard.find(groupId)
+        if (group === undefined || group.isEmpty) return { records: [], response: 'no-members' }
+        if (group.type === 'share') return { records: [], response: 'share' }
+        if (group.type === 'classic') return { ...shard.forceRebalance(group, nowMs), response: 'classic' }
+        const epoch = group.epoch + 1
+        const targets = Array.from(
+          group.members.keys(),
+          memberId => ({ kind: 'target-member', groupId, memberId, value: { topicPartitions: [] } }) as const
+        )
+        const records = [
+          { kind: 'consumer-group', groupId, value: { epoch, metadataHash: group.metadataHash } },
+          ...targets,
+          // Without a timestamp, the assignment interval does not delay the next target.
+          { kind: 'target-assignment', groupId, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } }
+        ] as const
+        return { records, response: { epoch } }
+      }),
+    /** Lets the coordinator compute new targets once all members are revoking their partitions, or if `isForced`. */
+    finishRebalance: (groupId: string, epoch: number, isForced: boolean) =>
       parts().coordinators.groups.runtime.execute<boolean>(groupId, shard => {
         const group = shard.find(groupId)
         if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], response: true }
@@ -141,7 +119,8 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
         const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
         return { records: [{ kind: 'consumer-group', groupId, value }], response: true }
       }),
-    async fence(transactionalId) {
+    /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
+    async fence(transactionalId: string) {
       const { coordinator } = parts().coordinators.transactions
       const transaction = await coordinator.describe(transactionalId)
       if (transaction === null) return false

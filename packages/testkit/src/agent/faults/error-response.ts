@@ -59,11 +59,11 @@ export function isTopicError(api: string, error: ErrorName): boolean {
 
 export function errorResponse(request: Struct, failure: Failure): Struct {
   const { api, version } = failure
-  return failed(api.response.fields, request, { ...failure, lists: shapeOf(api.name, version).lists ?? {} })
+  return errorStruct(api.response.fields, request, { ...failure, lists: shapeOf(api.name, version).lists ?? {} })
 }
 
 /** `source` is the request, or its entry that this structure responds to: a structure, a name or an index. */
-function failed(
+function errorStruct(
   all: readonly FieldSpec[],
   source: unknown,
   failure: Failure & { readonly lists: NonNullable<ApiShape['lists']> }
@@ -76,15 +76,15 @@ function failed(
     return typeof list === 'function' ? list(source as Struct) : ((source as Struct)[list] as unknown[] | undefined)
   }
   const hasCode = fields.some(({ name }) => ERROR_FIELDS.has(name))
-  const isHere = hasCode && !(isPerTopic && fields.some(field => entriesOf(field) !== undefined))
+  const carriesError = hasCode && !(isPerTopic && fields.some(field => entriesOf(field) !== undefined))
   const valueOf = (field: FieldSpec): unknown => {
     const { name, type } = field
-    if (ERROR_FIELDS.has(name)) return isHere ? Errors[error].code : Errors.NONE.code
-    if (name === 'errorMessage') return isHere ? `${Errors[error].message} (injected by the testkit)` : null
-    const entries = isHere ? undefined : entriesOf(field)
+    if (ERROR_FIELDS.has(name)) return carriesError ? Errors[error].code : Errors.NONE.code
+    if (name === 'errorMessage') return carriesError ? `${Errors[error].message} (injected by the testkit)` : null
+    const entries = carriesError ? undefined : entriesOf(field)
     if (entries && type.kind === 'array' && type.element.kind === 'struct') {
       const inner = type.element.fields
-      return entries.map(entry => failed(inner, entry, failure))
+      return entries.map(entry => errorStruct(inner, entry, failure))
     }
     const isEntry = all !== failure.api.response.fields
     const key = isEntry ? keyOf(field, source) : undefined

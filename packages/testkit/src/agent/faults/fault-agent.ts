@@ -6,14 +6,7 @@ import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
 import type { Struct } from './api-shapes.ts'
 import { DiskFiller } from './fillable-disk.ts'
 import { PeerLinks } from './peer-links.ts'
-import { BrokerRequestLog, type BrokerRequests, RequestFaults } from './request-faults.ts'
-
-export interface FaultCommands {
-  setFaults(state: FaultState): Promise<void>
-  /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
-  endDelays(ruleId: number, andOlder: boolean): Promise<void>
-  requests(filter: RequestFilter): Promise<BrokerRequests & { readonly nodeId: number }>
-}
+import { BrokerRequestLog, RequestFaults } from './request-faults.ts'
 
 export interface FaultAgentOptions {
   readonly config: Config
@@ -38,11 +31,12 @@ export class FaultAgent {
       this.#requests.endDelaysUpTo(Number.POSITIVE_INFINITY)
     }
   }
-  readonly commands: FaultCommands = {
-    setFaults: async state => this.#apply(state),
-    endDelays: async (ruleId, andOlder) =>
+  readonly commands = {
+    setFaults: async (state: FaultState) => this.#apply(state),
+    /** Sends the responses that the rule delays; with `andOlder`, also those of all older rules. */
+    endDelays: async (ruleId: number, andOlder: boolean) =>
       andOlder ? this.#requests.endDelaysUpTo(ruleId) : this.#requests.endDelay(ruleId),
-    requests: async filter => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })
+    requests: async (filter: RequestFilter) => ({ ...this.#log.read(filter), nodeId: this.#options.nodeId })
   }
   readonly #options: FaultAgentOptions & { readonly nodeId: number }
   readonly #requests: RequestFaults
@@ -62,10 +56,10 @@ export class FaultAgent {
       log: entry => this.#record(entry)
     })
     this.#apply(options.state)
-    void this.#follow()
+    void this.#pollFaults()
   }
 
-  async #follow(): Promise<void> {
+  async #pollFaults(): Promise<void> {
     const { host, nodeId, config } = this.#options
     const address = config.cluster.advertised ?? config.values['cluster.listener']
     for (;;) {

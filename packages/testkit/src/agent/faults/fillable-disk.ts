@@ -14,8 +14,8 @@ export class DiskFiller {
   }
 
   wrap(disk: Disk): Disk {
-    const removing = (remove: () => void, sizeBytes: () => number): void => {
-      const freedBytes = this.isFilled ? sizeBytes() : 0
+    const removing = (path: string, sizeOf: typeof fileBytes, remove: () => void): void => {
+      const freedBytes = this.isFilled ? sizeOf(disk, path) : 0
       remove()
       if (this.#freeBytes !== null) this.#freeBytes += freedBytes
     }
@@ -25,21 +25,9 @@ export class DiskFiller {
       sizeOf: path => disk.sizeOf(path),
       list: directory => disk.list(directory),
       makeDirectory: path => disk.makeDirectory(path),
-      rename: (from, to) =>
-        removing(
-          () => disk.rename(from, to),
-          () => disk.sizeOf(to) ?? 0
-        ),
-      unlink: path =>
-        removing(
-          () => disk.unlink(path),
-          () => disk.sizeOf(path) ?? 0
-        ),
-      removeDirectory: path =>
-        removing(
-          () => disk.removeDirectory(path),
-          () => directoryBytes(disk, path)
-        ),
+      rename: (from, to) => removing(to, fileBytes, () => disk.rename(from, to)),
+      unlink: path => removing(path, fileBytes, () => disk.unlink(path)),
+      removeDirectory: path => removing(path, directoryBytes, () => disk.removeDirectory(path)),
       syncDirectory: path => disk.syncDirectory(path),
       syncDirectorySoon: (path, done) => disk.syncDirectorySoon(path, done),
       space: directory => {
@@ -81,10 +69,14 @@ export class DiskFiller {
   }
 }
 
+function fileBytes(disk: Disk, path: string): number {
+  return disk.sizeOf(path) ?? 0
+}
+
 function directoryBytes(disk: Disk, directory: string): number {
   if (!disk.exists(directory)) return 0
   return disk.list(directory).reduce((sum, { name, isDirectory }) => {
     const path = `${directory}/${name}`
-    return sum + (isDirectory ? directoryBytes(disk, path) : (disk.sizeOf(path) ?? 0))
+    return sum + (isDirectory ? directoryBytes(disk, path) : fileBytes(disk, path))
   }, 0)
 }

@@ -16,6 +16,7 @@ export const LOGGED_REQUESTS_MAX = 10_000
 /** Bounds the memory when requests name many topics. */
 const LOGGED_TOPICS_MAX = 200_000
 
+type Response = HandlerResponse<object>
 type Entry = { -readonly [Field in keyof LoggedRequest]: LoggedRequest[Field] }
 
 export interface RequestFaultsOptions {
@@ -50,11 +51,7 @@ export class RequestFaults {
     this.#options = options
   }
 
-  handle(
-    handler: HookedHandler,
-    request: Struct,
-    context: HookContext
-  ): HandlerResponse<object> | Promise<HandlerResponse<object>> {
+  handle(handler: HookedHandler, request: Struct, context: HookContext): Response | Promise<Response> {
     // Connection 0 is the broker's own: the console, `apply` and the agent.
     if (context.session.connectionId === 0 || context.clientId === TESTKIT_CLIENT_ID) {
       return handler.handle(request, context)
@@ -73,7 +70,11 @@ export class RequestFaults {
     // Later requests of the connection must not overtake this one while the test process counts it.
     context.holdBack()
     const own = api === produceApi ? withOwnRecords(request) : request
-    return this.#affect({ handler, request: own, failing: api === fetchApi ? full : own, context }, entry, matching)
+    return this.#handleWithFaults(
+      { handler, request: own, failing: api === fetchApi ? full : own, context },
+      entry,
+      matching
+    )
   }
 
   /**
@@ -119,7 +120,7 @@ export class RequestFaults {
     }
   }
 
-  async #affect(call: Call, entry: Entry, matching: readonly Rule[]): Promise<HandlerResponse<object>> {
+  async #handleWithFaults(call: Call, entry: Entry, matching: readonly Rule[]): Promise<Response> {
     const { context } = call
     const ids = matching.map(({ id }) => id)
     // This fails only if the test process is gone, and its faults with it.
@@ -135,10 +136,7 @@ export class RequestFaults {
     return new NoResponse(bodyOf(response), false)
   }
 
-  async #respond(
-    { handler, request, failing, context }: Call,
-    rules: readonly Rule[]
-  ): Promise<HandlerResponse<object>> {
+  async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Response> {
     const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
