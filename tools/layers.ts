@@ -27,6 +27,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   console: ['admin/changes', 'admin/lag', 'protocol/records'],
   // The CLI passes in the broker's metadata code.
   backup: [
+    'admin/format',
     'base',
     'base/node',
     'base/scheduling',
