@@ -149,7 +149,7 @@ export class ControllerClient {
         remote.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
-      execute: (event, decide, onRefused) => this.#execute(event, decide).catch(onRejected(onRefused)),
+      execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
       applied: () => controller.applied(),
       settled: () => controller.settled()
     }

@@ -1,14 +1,13 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
 import type { BufferPool, Clock, ReadInto } from '@streambus/base'
-import { sleep } from '@streambus/base/scheduling'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { Socket } from '@streambus/raft/network'
 import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
 import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
-import type { ReconcileRules } from '../controller/cluster-reconciler.ts'
 import { ControllerApis } from '../controller/controller-apis.ts'
 import { type DescribedLogs, surveyLogs } from '../controller/log-survey.ts'
-import { Membership } from '../controller/membership.ts'
+import { Membership, type MembershipOptions } from '../controller/membership.ts'
 import { peerIdOf, type QuorumMember } from '../controller/quorum/metadata-quorum.ts'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
@@ -17,7 +16,7 @@ import { isReassigning } from '../controller/reassignment.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
 import { TcpLeaderLink } from '../replica/replication/leader-links.ts'
-import { Replication, type ReplicationEvents, type ReplicationLimits } from '../replica/replication/replication.ts'
+import { Replication, type ReplicationOptions } from '../replica/replication/replication.ts'
 import type { MemberState, ReplicationProbe, ReplicationState } from '../replica/replication-probe.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Services } from '../rpc/other-brokers.ts'
@@ -32,9 +31,10 @@ import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.
 import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions
-  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onKafkaConnection' | 'onPeerExited'> {
+  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onKafkaConnection' | 'onPeerExited'>,
+    Pick<MembershipOptions, 'nodeId' | 'sessionTimeoutMs' | 'balance' | 'onQuorumLost'>,
+    Pick<ReplicationOptions, 'limits' | 'events'> {
   readonly pool: BufferPool
-  readonly nodeId: number
   readonly directoryId: string
   /** The port in `listen` is a default. If it is in use, a single broker runs without it. */
   readonly isDefaultPort: boolean
@@ -48,16 +48,10 @@ export interface NetworkPeersOptions
   readonly isJoining: boolean
   /** Called at most once. A running broker must stop; a starting one fails by itself. */
   readonly onSecondCluster: (problem: string) => void
-  readonly sessionTimeoutMs: () => number
-  readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe
-  readonly events: ReplicationEvents
-  readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker was decommissioned. */
   readonly onLeft: () => void
-  /** This broker has lost contact with the controller, and disconnects its clients. */
-  readonly onQuorumLost: () => void
-  /** This broker cannot apply committed metadata, and refuses clients until it can. */
+  /** This broker cannot apply committed metadata, and rejects clients until it can. */
   readonly onMetadataStalled: () => void
   /** See ClusterClockOptions. */
   readonly onClockSkew: (aheadMs: number) => void
@@ -463,10 +457,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     // The last live broker has no successor to wait for.
     if (![...brokers].some(isSuccessor)) return
     const transferred = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
-    const timeout = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(CONTROLLED_SHUTDOWN_TIMEOUT_MS, timeout.resolve)
-    await Promise.race([transferred, timeout.promise])
-    timer.cancel()
+    await waitAtMost(this.#options.clock, CONTROLLED_SHUTDOWN_TIMEOUT_MS, transferred)
   }
 
   stop(): void {
@@ -505,12 +496,8 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     // The response arrives only after this broker has applied the change.
     const partition = this.#local?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
-    return {
-      kind: 'accepted',
-      partitionEpoch: partition.partitionEpoch,
-      isr: partition.isr,
-      eligible: partition.eligible ?? []
-    }
+    const { partitionEpoch, isr, eligible = [] } = partition
+    return { kind: 'accepted', partitionEpoch, isr, eligible }
   }
 }
 

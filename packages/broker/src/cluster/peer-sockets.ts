@@ -23,8 +23,8 @@ export async function peerSockets(
   const { certificate, key, chain } = readClusterCa(disk, values, clock.wallMs())
   let own: KeyAndCertificate | null = null
   const now = (): number => clock.wallMs()
-  const isMember = (shown: Parameters<typeof peerIdOf>[0]): boolean =>
-    peerIdOf(shown, { authority: certificate, nowMs: now() }) !== null
+  const isMember = (presented: Parameters<typeof peerIdOf>[0]): boolean =>
+    peerIdOf(presented, { authority: certificate, nowMs: now() }) !== null
   return tlsSockets(() => {
     own = peerCertificate(own, {
       authority: { certificate, key },

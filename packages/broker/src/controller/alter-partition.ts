@@ -66,23 +66,23 @@ function withoutLeader(partition: PartitionImage, context: ElectionContext): Par
  */
 function resign(
   partition: PartitionImage,
-  { nodeId, partitionEpoch, isr: wanted }: IsrChangeRequest,
+  { nodeId, partitionEpoch, isr: proposedIsr }: IsrChangeRequest,
   context: ElectionContext
 ): PartitionImage | ErrorName {
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   const isr = partition.isr.filter(id => id !== nodeId)
-  if (!partition.replicas.includes(nodeId) || String(wanted) !== String(isr)) return 'INVALID_REQUEST'
+  if (!partition.replicas.includes(nodeId) || String(proposedIsr) !== String(isr)) return 'INVALID_REQUEST'
   const eligible = (partition.eligible ?? []).filter(id => id !== nodeId)
   const available = isr.filter(id => context.isAvailable(id))
   const leader = isr.includes(partition.leader)
     ? partition.leader
     : chooseLeader(partition.replicas, available, context)
-  const without =
+  const resigned =
     leader === undefined
       ? withEligibleLeader(partition, eligible, context)
       : withChange(partition, { leader, isr, eligible })
-  if (without === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
-  const next = moveLeaderOffFullDisk(without, context)
+  if (resigned === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
+  const next = moveLeaderOffFullDisk(resigned, context)
   // Bump the epoch even if the replica was outside the ISR, so that its leader's in-flight proposal cannot add it.
   const { partitionEpoch: lastEpoch } = partition
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, context)

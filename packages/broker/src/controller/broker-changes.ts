@@ -29,14 +29,14 @@ export function registerBroker(
   registration: Registration,
   rules: ElectionRules
 ): MetadataRecord[] {
-  const { directoryIds, ...known } = registration
-  const { nodeId, isClean } = known
+  const { directoryIds, ...broker } = registration
+  const { nodeId, isClean } = broker
   const epoch = image.lastBrokerEpoch + 1
-  const isAlone = [...image.brokers.keys()].every(other => other === nodeId)
-  if (isAlone) return [{ type: 'broker', ...known, epoch }]
+  const isSoleBroker = [...image.brokers.keys()].every(other => other === nodeId)
+  if (isSoleBroker) return [{ type: 'broker', ...broker, epoch }]
   const fenced = { nodeId, isFenced: true, isStopping: false }
   // The elections below handle an unclean restart.
-  const registered: MetadataRecord = { type: 'broker', ...known, epoch, isClean: true }
+  const registered: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
   const change = { ...fenced, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
   return [registered, ...applyBrokerRegistrationChange(image, change, rules)]
 }
@@ -78,8 +78,8 @@ export function applyBrokerRegistrationChange(
     const { mayLoseUnflushed, ...rule } = rules(topic)
     for (const partition of topic.partitions) {
       if (!partition.replicas.includes(nodeId)) continue
-      const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
-      const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
+      const withDisks = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
+      const elected = elect(withDisks, { ...rule, isAvailable, hasSpace, comparesLogs })
       let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
       if (isUncleanShutdown && comparesLogs) next = withUnverified(elected, nodeId)
       else if (isUncleanShutdown && mayLoseUnflushed) next = withoutEligible(elected, nodeId)

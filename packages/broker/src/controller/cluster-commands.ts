@@ -99,13 +99,7 @@ export class ClusterCommands {
   /**
    * Raises the inter-broker protocol version. After this, no broker can be rolled back to a release without `version`.
    */
-  raiseVersion({
-    version,
-    validateOnly
-  }: {
-    readonly version: number
-    readonly validateOnly: boolean
-  }): Promise<ApiError> {
+  raiseVersion({ version, validateOnly }: { version: number; validateOnly: boolean }): Promise<ApiError> {
     const { image } = this.#options
     return this.#run(
       'raise_version',
@@ -169,11 +163,11 @@ export class ClusterCommands {
         if (!isFenced && ![...image.brokers.values()].some(isOther)) {
           return rejected(apiError('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
-        const heldCount = isFenced ? 0 : replicaCount(image, nodeId)
-        if (heldCount > 0) {
+        const hostedCount = isFenced ? 0 : replicaCount(image, nodeId)
+        if (hostedCount > 0) {
           const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
           return rejected(
-            apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`)
+            apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${hostedCount} replicas: ${remedy}`)
           )
         }
         const fenced = isFenced
@@ -277,7 +271,7 @@ export class ClusterCommands {
   }
 
   /** CommandQueue.run, which also reports the elections among the committed records. */
-  #run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
+  #run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
     const decided: Decide<T> = () => {
       const { records, respond } = decide()
@@ -290,7 +284,7 @@ export class ClusterCommands {
         }
       }
     }
-    return queue.run(event, decided, onRefused)
+    return queue.run(event, decided, onRejected)
   }
 
   #change<T extends PartitionName>(

@@ -44,10 +44,9 @@ export class ClusterReconciler {
   #downSinceMs: ReadonlyMap<string, number> = new Map()
 
   constructor(options: ClusterReconcilerOptions) {
-    const { isRebalanceEnabled: isEnabled, rebalanceIntervalMs: intervalMs, internalTopics: wanted } = options
     this.#options = options
-    this.#balance = new LeaderBalance({ ...options, isEnabled, intervalMs })
-    this.#growth = new ReplicaGrowth({ ...options, wanted })
+    this.#balance = new LeaderBalance(options)
+    this.#growth = new ReplicaGrowth(options)
   }
 
   /** Called while another broker is the active controller. */
@@ -86,26 +85,19 @@ export class ClusterReconciler {
       .filter(member => !image.brokers.has(member.nodeId) || isReplaced(member))
       .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
     this.#downSinceMs = new Map(down)
-    const [out] = down.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
-    if (out !== undefined) return quorum.changeMembers({ kind: 'remove', id: out })
+    const [expiredId] = down.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
+    if (expiredId !== undefined) return quorum.changeMembers({ kind: 'remove', id: expiredId })
     const isRegistered = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
     const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
     const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
-    const spare = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
-    if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(spare) })
+    const demoted = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
+    if (demoted !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(demoted) })
     const hasLeft = leader !== null && !isRegistered(leader)
     if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.transferLeadership()
   }
 }
 
-interface LeaderBalanceOptions {
-  readonly image: MetadataImage
-  readonly cluster: Pick<ClusterCommands, 'electLeaders'>
-  readonly isEnabled: () => boolean
-  readonly intervalMs: () => number
-  /** See ElectionContext. */
-  readonly clientBackoffMs: (nodeId: number) => number
-}
+type LeaderBalanceOptions = Omit<ReconcileRules, 'internalTopics'> & Pick<ClusterReconcilerOptions, 'image' | 'cluster'>
 
 /**
  * Runs periodic preferred leader elections (auto.leader.rebalance.enable). A preferred replica is elected after it was
@@ -122,10 +114,10 @@ export class LeaderBalance {
   }
 
   async tick(nowMs: number): Promise<void> {
-    const { cluster, isEnabled, intervalMs } = this.#options
-    if (nowMs - this.#checkedMs < intervalMs()) return
+    const { cluster, isRebalanceEnabled, rebalanceIntervalMs } = this.#options
+    if (nowMs - this.#checkedMs < rebalanceIntervalMs()) return
     this.#checkedMs = nowMs
-    const candidates = isEnabled() ? this.#find() : new Map<string, PartitionName>()
+    const candidates = isRebalanceEnabled() ? this.#find() : new Map<string, PartitionName>()
     const due = [...candidates].filter(([key]) => this.#candidates.has(key)).map(([, partition]) => partition)
     this.#candidates = new Set(candidates.keys())
     if (due.length > 0) await cluster.electLeaders(due, false)

@@ -79,10 +79,10 @@ export class CommandQueue implements LeaderChangeListener {
   }
 
   /**
-   * `onRefused` builds the response if this broker is not the active controller, the metadata log is full, or the
+   * `onRejected` builds the response if this broker is not the active controller, the metadata log is full, or the
    * records break a partition invariant. Without it, the promise rejects.
    */
-  run<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
+  run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
@@ -90,7 +90,7 @@ export class CommandQueue implements LeaderChangeListener {
       const beganMs = clock.monotonicMs()
       this.#probe.began(event, beganMs - queuedMs)
       try {
-        return await this.#execute(event, decide, onRefused)
+        return await this.#execute(event, decide, onRejected)
       } finally {
         this.#probe.ended(event, clock.monotonicMs() - beganMs)
       }
@@ -99,7 +99,7 @@ export class CommandQueue implements LeaderChangeListener {
     return run
   }
 
-  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused?: (rejection: ApiError) => T): Promise<T> {
+  async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
@@ -113,8 +113,8 @@ export class CommandQueue implements LeaderChangeListener {
       this.#probe.applied(clock.monotonicMs() - committedMs)
       return respond()
     } catch (error) {
-      if (!(error instanceof ProposalRefused) || onRefused === undefined) throw error
-      return onRefused(apiError(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
+      if (!(error instanceof ProposalRefused) || onRejected === undefined) throw error
+      return onRejected(apiError(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
     }
   }
 

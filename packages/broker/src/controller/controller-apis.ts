@@ -79,14 +79,14 @@ export class ControllerApis {
     if (!queue.isActive && name === 'join')
       return { answer: await forward.join(...(args as [PeerId, string])), index: -1 }
     if (!queue.isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
-    const answer = await command(...(args as never[]))
-    return { answer, index: store.appliedIndex }
+    const response = await command(...(args as never[]))
+    return { answer: response, index: store.appliedIndex }
   }
 
   /** The handshake response for a broker that is about to join. */
   handshake(request: string): string {
-    const wanted = parseNodeIdRequest(request)
-    return wanted === null ? '' : JSON.stringify(this.#admit(wanted.nodeId))
+    const requested = parseNodeIdRequest(request)
+    return requested === null ? '' : JSON.stringify(this.#admit(requested.nodeId))
   }
 
   /** Adds a broker to the quorum as a learner. It replaces an expired member with the same node id and another disk. */

@@ -33,14 +33,23 @@ export const PARTITIONS_MAX = 100_000
 /** The highest default replication factor: one broker may be down for a rolling upgrade while another one fails. */
 const DEFAULT_REPLICATION_FACTOR_MAX = 3
 
+/** The replicas of each partition, by partition index. */
+type Assignments = readonly (readonly number[])[]
+/** The records of a valid request, or the error that rejects it. */
+type Plan = ApiError | { readonly records: MetadataRecord[] }
+
 export interface NewTopic {
   readonly name: string
   /** −1: the broker's default. Ignored when `assignments` is given. */
   readonly partitionCount: number
   readonly replicationFactor: number
-  /** Replicas by partition index, or null to let the controller choose. */
-  readonly assignments: readonly (readonly number[])[] | null
+  /** Null lets the controller choose. */
+  readonly assignments: Assignments | null
   readonly configs: ReadonlyMap<string, string>
+}
+
+interface NewPartitions extends Pick<NewTopic, 'name' | 'partitionCount' | 'assignments'> {
+  readonly validateOnly: boolean
 }
 
 /** Topics that earlier commands of the same request have planned. */
@@ -56,7 +65,7 @@ interface PlannedTotals {
   partitions: number
   /** The part of `partitions` that is already in the image. */
   readonly createdPartitions: number
-  readonly place: Placement
+  readonly placement: Placement
 }
 
 export type CreatedTopic = ApiError | { readonly errorCode: 0; readonly topic: TopicImage }
@@ -104,23 +113,7 @@ export interface ControllerOptions {
 }
 
 /** The controller's interface for the rest of the broker, whichever broker is the active controller. */
-export type Commands = Pick<
-  Controller,
-  | 'image'
-  | 'appliedIndex'
-  | 'applied'
-  | 'onImage'
-  | 'createTopics'
-  | 'ensureTopics'
-  | 'deleteTopic'
-  | 'createPartitions'
-  | 'alterConfigs'
-  | 'alterAllConfigs'
-  | 'allocateProducerIds'
-  | 'assignDirectories'
-  | 'execute'
-  | 'settled'
->
+export type Commands = Omit<Controller, 'alignMinInSync' | 'replicasFor'>
 
 /** CommandQueue executes these commands. */
 export class Controller {
@@ -196,7 +189,7 @@ export class Controller {
           keys: new Set(validateOnly ? before?.names.map(collisionKey) : []),
           partitions,
           createdPartitions: validateOnly ? 0 : partitions,
-          place: this.#options.placement()
+          placement: this.#options.placement()
         }
         const collisions = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true)
         for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
@@ -227,12 +220,7 @@ export class Controller {
   }
 
   /** Raises the number of partitions to `partitionCount`. */
-  createPartitions(request: {
-    readonly name: string
-    readonly partitionCount: number
-    readonly assignments: readonly (readonly number[])[] | null
-    readonly validateOnly: boolean
-  }): Promise<ApiError> {
+  createPartitions(request: NewPartitions): Promise<ApiError> {
     return this.#queue.run(
       'create_partitions',
       () => {
@@ -281,16 +269,16 @@ export class Controller {
   }
 
   /** Executes a command that is defined outside this class. See CommandQueue.run. */
-  execute<T>(event: ControllerEvent, decide: Decide<T>, onRefused: (rejection: ApiError) => T): Promise<T> {
-    return this.#queue.run(event, decide, onRefused)
+  execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected: (rejection: ApiError) => T): Promise<T> {
+    return this.#queue.run(event, decide, onRejected)
   }
 
   /** The replication factor of a topic created now with this requested one; −1 requests the default. */
   replicasFor(requested: number): number {
     const { replicationFactor } = this.#options.defaults()
-    const preset =
+    const defaultFactor =
       replicationFactor === -1 ? Math.min(this.#state.brokers.size, DEFAULT_REPLICATION_FACTOR_MAX) : replicationFactor
-    return requested === -1 ? preset : requested
+    return requested === -1 ? defaultFactor : requested
   }
 
   /** Resolves when all queued commands have finished. */
@@ -298,7 +286,7 @@ export class Controller {
     return this.#queue.settled()
   }
 
-  #planConfigs(alteration: ConfigAlteration): ApiError | { records: MetadataRecord[] } {
+  #planConfigs(alteration: ConfigAlteration): Plan {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
@@ -312,11 +300,7 @@ export class Controller {
     return { records: validateOnly ? [] : records }
   }
 
-  #planTopic(
-    topic: NewTopic,
-    planned: PlannedTotals,
-    collisions: NameCollisions
-  ): ApiError | { readonly records: MetadataRecord[] } {
+  #planTopic(topic: NewTopic, planned: PlannedTotals, collisions: NameCollisions): Plan {
     const invalid = this.#nameError(topic.name)
     if (invalid !== null) return invalid
     const collision = collisions.problemOf(topic.name)
@@ -337,13 +321,13 @@ export class Controller {
     return {
       records: [
         { type: 'topic', name: topic.name, id },
-        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, place: planned.place })),
+        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: planned.placement })),
         ...this.#newConfigs(topic, replicas)
       ]
     }
   }
 
-  #newConfigs({ name, configs }: NewTopic, replicas: readonly (readonly number[])[]): readonly MetadataRecord[] {
+  #newConfigs({ name, configs }: NewTopic, replicas: Assignments): readonly MetadataRecord[] {
     const common = { type: 'config', resource: 'topic', name } as const
     const explicit = [...configs].map(([key, value]) => ({ ...common, key, value }))
     const replicationFactor = replicas.reduce((least, nodes) => Math.min(least, nodes.length), Number.MAX_SAFE_INTEGER)
@@ -363,7 +347,7 @@ export class Controller {
     )
   }
 
-  #replicasOf(topic: NewTopic, planned: PlannedTotals): readonly (readonly number[])[] | ApiError {
+  #replicasOf(topic: NewTopic, planned: PlannedTotals): Assignments | ApiError {
     const { assignments } = topic
     if (assignments !== null) {
       return (
@@ -380,9 +364,7 @@ export class Controller {
     return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
-  #planPartitions(
-    request: Parameters<Controller['createPartitions']>[0]
-  ): ApiError | { readonly records: MetadataRecord[] } {
+  #planPartitions(request: NewPartitions): Plan {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
@@ -399,16 +381,16 @@ export class Controller {
     const full = this.#options.spaceProblem()
     if (full !== null) return apiError('KAFKA_STORAGE_ERROR', full)
     // During a reassignment, `replicas` also lists the ones being removed.
-    const [{ replicas: present, removing = [] }] = topic.partitions as [PartitionImage]
-    const replicationFactor = present.length - removing.length
+    const [{ replicas: existing, removing = [] }] = topic.partitions as [PartitionImage]
+    const replicationFactor = existing.length - removing.length
     const replicas =
       assignments === null
         ? this.#assignReplicas({ start: firstIndex, count, replicationFactor })
         : this.#checkedAssignments(assignments, count)
     if ('errorCode' in replicas) return replicas
-    const place = this.#options.placement()
+    const placement = this.#options.placement()
     return {
-      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, place }))
+      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, placement }))
     }
   }
 
@@ -420,8 +402,8 @@ export class Controller {
     return [{ type: 'partition', topicId, ...partition, directories: changed }]
   }
 
-  #assignReplicas(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
-    const { replicationFactor } = wanted
+  #assignReplicas(request: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
+    const { replicationFactor } = request
     const all = [...this.#state.brokers.values()]
     const brokers = all.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
     if (replicationFactor < 1 || replicationFactor > all.length) {
@@ -429,7 +411,7 @@ export class Controller {
       return apiError('INVALID_REPLICATION_FACTOR', range)
     }
     if (brokers.length === 0) return apiError('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
-    return placeReplicas({ ...wanted, brokers, away: all.filter(broker => !brokers.includes(broker)) })
+    return placeReplicas({ ...request, brokers, away: all.filter(broker => !brokers.includes(broker)) })
   }
 
   /**
@@ -438,38 +420,36 @@ export class Controller {
    */
   #newPartition(
     topicId: string,
-    plan: { readonly index: number; readonly nodes: readonly number[]; readonly place: Placement }
+    plan: { readonly index: number; readonly nodes: readonly number[]; readonly placement: Placement }
   ): MetadataRecord {
-    const { index, nodes, place } = plan
+    const { index, nodes, placement } = plan
     const isr = nodes.filter(id => isAvailable(this.#state, id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
     const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
-    return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
+    return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(placement) }
   }
 
   #partitionCountError(
     count: number,
     planned: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
   ): ApiError | null {
-    const most = PARTITIONS_PER_REQUEST_MAX - planned.partitions
-    if (count < 1 || count > most) return apiError('INVALID_PARTITIONS', `${count} partitions are outside 1…${most}`)
-    const present = this.#state.partitionCount + planned.partitions - planned.createdPartitions
-    if (present + count <= PARTITIONS_MAX) return null
-    return apiError('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
+    const countMax = PARTITIONS_PER_REQUEST_MAX - planned.partitions
+    if (count < 1 || count > countMax)
+      return apiError('INVALID_PARTITIONS', `${count} partitions are outside 1…${countMax}`)
+    const existing = this.#state.partitionCount + planned.partitions - planned.createdPartitions
+    if (existing + count <= PARTITIONS_MAX) return null
+    return apiError('INVALID_PARTITIONS', `${existing} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
-  #checkedAssignments(
-    assignments: readonly (readonly number[])[],
-    count: number
-  ): readonly (readonly number[])[] | ApiError {
+  #checkedAssignments(assignments: Assignments, count: number): Assignments | ApiError {
     if (assignments.length !== count) {
       return apiError('INVALID_REPLICA_ASSIGNMENT', `${assignments.length} assignments for ${count} new partitions`)
     }
     for (const nodes of assignments) {
-      const isGood =
+      const isValid =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
-      const problem = isGood ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
-      if (!isGood || !nodes.some(id => isAvailable(this.#state, id)))
+      const problem = isValid ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
+      if (!isValid || !nodes.some(id => isAvailable(this.#state, id)))
         return apiError('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }
     return assignments

@@ -31,8 +31,8 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const survivor = complete ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
-  const isKept = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
-  const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && isKept(nodeId))
+  const staysEligible = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
+  const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && staysEligible(nodeId))
   const next = withChange(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
   // An unclean epoch lets followers discard their logs, and they may have what a corrupt leader lacks.
   const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')

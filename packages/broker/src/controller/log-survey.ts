@@ -21,16 +21,16 @@ export async function surveyLogs(
   describe: DescribeLogs
 ): Promise<LogReports> {
   const isLive = (nodeId: number): boolean => isAvailable(image, nodeId)
-  const wanted = partitions.flatMap(({ topicId, index }) => {
+  const surveyed = partitions.flatMap(({ topicId, index }) => {
     const { leader, leaderEpoch = -1, replicas = [] } = image.topicById(topicId)?.partitions[index] ?? {}
     return leader === -1 ? replicas.filter(isLive).map(nodeId => ({ nodeId, topicId, index, leaderEpoch })) : []
   })
   const found = new Map<string, { readonly brokerEpoch: number; readonly report: LogReport }>()
-  const requests = [...Map.groupBy(wanted, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {
-    const names = own.map(({ topicId, index }) => ({ topicId, index }))
+  const requests = [...Map.groupBy(surveyed, ({ nodeId }) => nodeId)].map(async ([nodeId, hosted]) => {
+    const names = hosted.map(({ topicId, index }) => ({ topicId, index }))
     const { brokerEpoch = -1, reports = [] } = (await describe(nodeId, names)) ?? {}
     if (isFaultAt('a log report is lost')) return
-    for (const [at, replica] of own.entries()) {
+    for (const [at, replica] of hosted.entries()) {
       const report = reports[at] ?? null
       if (report !== null) found.set(keyOf(replica), { brokerEpoch, report })
     }

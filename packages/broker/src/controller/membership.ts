@@ -13,9 +13,9 @@ import { nextVoter } from './quorum/quorum-size.ts'
 const TICK_MS = 100
 /**
  * After so many checks without progress in applying metadata, a controller transfers its leadership, and a broker
- * refuses clients. A process pause adds only one check.
+ * rejects clients. A process pause adds only one check.
  */
-const STALL = { checkMs: 500, transferChecks: 4, refuseChecks: 6 }
+const STALL = { checkMs: 500, transferChecks: 4, rejectChecks: 6 }
 /** Without contact for this long, a member is down even if its connection is open. */
 const MEMBER_TIMEOUT_MS = 30_000
 
@@ -52,7 +52,6 @@ export class Membership {
       ...options.balance,
       image: store.image,
       knownIndex: () => store.knownIndex,
-      quorumAdmin: options.quorumAdmin,
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })
@@ -104,8 +103,8 @@ export class Membership {
       const blockedChecks = isStalled ? checks : syncChecks
       if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0)
         void quorum.transferLeadership()
-      if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
-      else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
+      if (checks === STALL.rejectChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
+      else if (!isStalled && stalledChecks >= STALL.rejectChecks) onMetadataStalled(false)
     })
   }
 

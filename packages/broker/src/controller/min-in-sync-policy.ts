@@ -42,7 +42,7 @@ export class MinInSyncPolicy {
 
   /** The setting that this broker enforces as a leader. */
   forLeader(topic: Pick<TopicImage, 'configs' | 'automatic'>): MinInSyncSetting {
-    return minInSyncOfTopic(topic, this.#ofBroker(this.#options.nodeId, NONE_PENDING))
+    return minInSyncOfTopic(topic, this.#brokerSetting(this.#options.nodeId, NONE_PENDING))
   }
 
   /**
@@ -62,15 +62,15 @@ export class MinInSyncPolicy {
   effectsOf(records: readonly MetadataRecord[]): readonly MetadataRecord[] {
     const { image } = this.#options
     const pending = new Map<string, MinInSyncSetting>()
-    const ofTopics = new Map<string, ConfigRecord>()
+    const topicChanges = new Map<string, ConfigRecord>()
     for (const record of records) {
       if (record.type !== 'config' || record.key !== MIN_IN_SYNC) continue
       if (record.resource === 'broker') pending.set(record.name, parseMinInSync(record.value))
-      else if (record.resource === 'topic') ofTopics.set(record.name, record)
+      else if (record.resource === 'topic') topicChanges.set(record.name, record)
     }
     const topics =
-      pending.size > 0 ? [...image.topics()] : [...ofTopics.keys()].flatMap(name => image.topicByName(name) ?? [])
-    return topics.flatMap(topic => this.#align(topic, pending, ofTopics.get(topic.name)))
+      pending.size > 0 ? [...image.topics()] : [...topicChanges.keys()].flatMap(name => image.topicByName(name) ?? [])
+    return topics.flatMap(topic => this.#align(topic, pending, topicChanges.get(topic.name)))
   }
 
   /**
@@ -120,14 +120,14 @@ export class MinInSyncPolicy {
   #defaultFor(replicationFactor: number, pending: PendingSettings): string | null {
     const { hasOlderBrokers, nodeId } = this.#options
     const value = defaultMinInSync(replicationFactor)
-    return hasOlderBrokers() && value > 1 && this.#ofBroker(nodeId, pending) === null ? String(value) : null
+    return hasOlderBrokers() && value > 1 && this.#brokerSetting(nodeId, pending) === null ? String(value) : null
   }
 
-  #lowest(ofTopic: string | null | undefined, pending: PendingSettings): MinInSyncSetting {
+  #lowest(topicValue: string | null | undefined, pending: PendingSettings): MinInSyncSetting {
     const { image, nodeId, hasOlderBrokers } = this.#options
-    const own = parseMinInSync(ofTopic)
+    const own = parseMinInSync(topicValue)
     if (own !== null) return own
-    const settings = [nodeId, ...image.brokers.keys()].map(id => this.#ofBroker(id, pending))
+    const settings = [nodeId, ...image.brokers.keys()].map(id => this.#brokerSetting(id, pending))
     if (settings.includes(1)) return 1
     // The computed default is at most 2, and an older leader uses 1 instead.
     if (settings.includes(null)) return hasOlderBrokers() ? 1 : null
@@ -135,7 +135,7 @@ export class MinInSyncPolicy {
   }
 
   /** The static settings of other brokers are not in the metadata; they are assumed to equal this broker's. */
-  #ofBroker(nodeId: number, pending: PendingSettings): MinInSyncSetting {
+  #brokerSetting(nodeId: number, pending: PendingSettings): MinInSyncSetting {
     return this.#dynamic(String(nodeId), pending) ?? this.#dynamic(ALL_BROKERS, pending) ?? this.#options.staticSetting
   }
 

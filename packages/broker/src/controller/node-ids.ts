@@ -21,13 +21,13 @@ export function nodeIdRequest(nodeId: number | null): string {
 
 /** Returns null if the handshake request is not a request for a node id. */
 export function parseNodeIdRequest(request: string): { readonly nodeId: number | null } | null {
-  const [isOne, nodeId = ''] = /^node\.id=(\d*)$/.exec(request) ?? []
-  return isOne === undefined ? null : { nodeId: nodeId === '' ? null : Number(nodeId) }
+  const [match, nodeId = ''] = /^node\.id=(\d*)$/.exec(request) ?? []
+  return match === undefined ? null : { nodeId: nodeId === '' ? null : Number(nodeId) }
 }
 
 /** Parses the response to a node id request. Null if it is empty, as from a broker that is itself still joining. */
-export function readAdmission(greeting: string): Admission | null {
-  return greeting === '' ? null : (JSON.parse(greeting) as Admission)
+export function readAdmission(response: string): Admission | null {
+  return response === '' ? null : (JSON.parse(response) as Admission)
 }
 
 /** How long an assigned id is reserved for a broker that has not joined yet. */

@@ -1,15 +1,18 @@
 // The commands that change the remote logs and claim the object store. They alone decide which objects are valid.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
-import {
-  type RemoteBounds,
-  type RemoteLog,
-  type RemoteLogRecord,
-  type RemoteSegment
+import type {
+  RemoteBounds,
+  RemoteLog,
+  RemoteLogRecord,
+  RemoteSegment,
+  RemoteStoreRecord
 } from '../metadata/remote-table.ts'
 import type { ApiError } from './command-queue.ts'
 import type { Commands } from './controller.ts'
 
+type Store = Omit<RemoteStoreRecord, 'type'>
 type Controller = Pick<Commands, 'image' | 'execute'>
 
 export type RemoteChange = { readonly topicId: string; readonly index: number; readonly leaderEpoch: number } & (
@@ -58,29 +61,28 @@ export function claimStore(
   previousId: string | null
 ): Promise<ApiError | null> {
   const { image } = controller
-  const decide = () => {
-    const isFree = (image.remote.store?.storeId ?? null) === previousId && !hasOwnSegments(image)
-    return { records: isFree ? [{ type: 'remote-store', storeId } as const] : [], respond: () => null }
-  }
-  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
+  return updateStore(
+    controller,
+    { storeId },
+    store => (store?.storeId ?? null) === previousId && !hasOwnSegments(image)
+  )
 }
 
 /** Records in the metadata that the store `storeId` has a complete backup (a cut) as of `lastCutMs`. */
 export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
-  const decide = () => {
-    const isCurrent = controller.image.remote.store?.storeId === storeId
-    return { records: isCurrent ? [{ type: 'remote-store', storeId, lastCutMs } as const] : [], respond: () => null }
-  }
-  return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
+  return updateStore(controller, { storeId, lastCutMs }, store => store?.storeId === storeId)
 }
 
 /** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
 export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
-  const decide = () => {
-    const { store } = controller.image.remote
-    const record = { type: 'remote-store', storeId, lastCutMs, isCutExpired: true } as const
-    return { records: store?.storeId === storeId && store.lastCutMs === lastCutMs ? [record] : [], respond: () => null }
-  }
+  const expired = { storeId, lastCutMs, isCutExpired: true }
+  return updateStore(controller, expired, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
+}
+
+/** Commits `next` if `isExpected` accepts the committed state of the store. */
+function updateStore(controller: Controller, next: Store, isExpected: (store: Store | null) => boolean) {
+  const record = { type: 'remote-store', ...next } as const
+  const decide = () => ({ records: isExpected(controller.image.remote.store) ? [record] : [], respond: () => null })
   return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 

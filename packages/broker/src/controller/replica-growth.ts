@@ -9,39 +9,39 @@ export interface ReplicaGrowthOptions {
   readonly image: MetadataImage
   readonly cluster: Pick<ClusterCommands, 'reassign'>
   /** The internal topics, with the replication factor that each would get if it were created now. */
-  readonly wanted: () => ReadonlyMap<string, number>
+  readonly internalTopics: () => ReadonlyMap<string, number>
 }
 
 export class ReplicaGrowth {
   readonly #options: ReplicaGrowthOptions
   /** Per topic: its lowest replication factor, and the number of brokers, at the last check. */
-  readonly #known = new Map<string, { readonly least: number; readonly brokers: number }>()
+  readonly #known = new Map<string, { readonly factorMin: number; readonly brokers: number }>()
 
   constructor(options: ReplicaGrowthOptions) {
     this.#options = options
   }
 
   async tick(): Promise<void> {
-    const { image, cluster, wanted } = this.#options
-    const moves: Reassignment[] = []
-    for (const [name, replicationFactor] of wanted()) {
+    const { image, cluster, internalTopics } = this.#options
+    const reassignments: Reassignment[] = []
+    for (const [name, replicationFactor] of internalTopics()) {
       const topic = image.topicByName(name)
-      const short =
+      const underReplicated =
         topic?.partitions.filter(each => !isReassigning(each) && each.replicas.length < replicationFactor) ?? []
-      if (topic === undefined || this.#isShrunk(topic) || short.length === 0) continue
-      const indexes = new Set(short.map(({ index }) => index))
+      if (topic === undefined || this.#isShrunk(topic) || underReplicated.length === 0) continue
+      const indexes = new Set(underReplicated.map(({ index }) => index))
       const plan = planReplicas({
         partitions: this.#allPartitions(),
-        isChosen: ({ topic: of, index }) => of === name && indexes.has(index),
+        isChosen: each => each.topic === name && indexes.has(each.index),
         brokers: [...image.brokers.values()].filter(({ isFenced, isStopping }) => !isFenced && !isStopping),
         replicationFactor,
         isSpread: false
       })
       // A replica that is temporarily down is not replaced.
       const grown = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
-      moves.push(...grown.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
+      reassignments.push(...grown.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
     }
-    if (moves.length > 0) await cluster.reassign(moves)
+    if (reassignments.length > 0) await cluster.reassign(reassignments)
   }
 
   /**
@@ -49,11 +49,11 @@ export class ReplicaGrowth {
    * changes.
    */
   #isShrunk({ name, partitions }: TopicImage): boolean {
-    const least = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
+    const factorMin = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
     const brokers = this.#options.image.brokers.size
     const known = this.#known.get(name)
-    if (known !== undefined && least < known.least && brokers === known.brokers) return true
-    this.#known.set(name, { least, brokers })
+    if (known !== undefined && factorMin < known.factorMin && brokers === known.brokers) return true
+    this.#known.set(name, { factorMin, brokers })
     return false
   }
 

@@ -4,11 +4,11 @@ import { RuleSet } from '@streambus/admin/acl'
 import { assert, unreachable } from '@streambus/base'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
-import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'
+import type { BrokerInfo, BrokerState, ConfigResource, Endpoint, MetadataRecord, PartitionImage } from './records.ts'
 import { RemoteTable } from './remote-table.ts'
 import { collisionKey } from './topic-names.ts'
 
-export type { PartitionImage }
+export type { BrokerInfo, BrokerState, Endpoint, PartitionImage }
 
 export interface TopicImage {
   readonly name: string
@@ -19,33 +19,6 @@ export interface TopicImage {
   readonly configs: ReadonlyMap<string, string>
   /** Settings that the controller stored as defaults; they follow the replication factor. Undefined: none. */
   readonly automatic?: ReadonlySet<string>
-}
-
-/** Whether a broker may lead partitions and count among their replicas. */
-export interface BrokerState {
-  /** The broker's session has timed out, or its process is known to have exited. */
-  readonly isFenced: boolean
-  /** The broker is in controlled shutdown, so its leaderships move to other brokers. */
-  readonly isStopping: boolean
-  /** One of the broker's disks is full, so elections prefer other ISR members. Undefined: false. */
-  readonly isFull?: boolean
-}
-
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
-}
-
-/** `host` and `port` are those of the first listener. */
-export interface BrokerInfo extends Endpoint {
-  readonly nodeId: number
-  /** The endpoints by listener name. Undefined in registrations of earlier releases. */
-  readonly endpoints?: Readonly<Record<string, Endpoint>>
-  readonly rack: string | null
-  /** The highest inter-broker protocol version of the broker's release. Undefined: 0. */
-  readonly maxVersion?: number
-  /** The broker's release stores the broker epoch in the clean shutdown marker. Undefined: false. */
-  readonly hasEpochMarker?: boolean
 }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {
@@ -315,8 +288,8 @@ export class MetadataState implements MetadataImage {
   }
 
   #draft(topic: TopicImage): TopicDraft {
-    const present = this.#drafts.get(topic.name)
-    if (present !== undefined) return present
+    const existing = this.#drafts.get(topic.name)
+    if (existing !== undefined) return existing
     const { partitions, configs, automatic } = topic
     const copies = { partitions: [...partitions], configs: new Map(configs), automatic: new Set(automatic) }
     const draft = { ...topic, ...copies }
@@ -354,9 +327,9 @@ export class MetadataState implements MetadataImage {
     if (nodeId === this.controllerId && (isFenced || isStopping)) this.#findController(nodeId)
   }
 
-  #findController(otherwise: number): void {
+  #findController(fallbackId: number): void {
     const available = [...this.brokers.values()].find(each => !each.isFenced && !each.isStopping)
-    this.controllerId = available?.nodeId ?? otherwise
+    this.controllerId = available?.nodeId ?? fallbackId
   }
 
   #setPartition(record: Extract<MetadataRecord, { type: 'partition' }>): string {

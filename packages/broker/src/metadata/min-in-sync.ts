@@ -8,6 +8,7 @@ const REPLICAS_FOR_MIN_ISR_2 = 3
 /** The configured min.insync.replicas; null: it is not set anywhere, so the replication factor decides. */
 export type MinInSyncSetting = number | null
 
+type TopicConfigs = Pick<TopicImage, 'configs' | 'automatic'>
 type Assignment = Pick<PartitionImage, 'replicas' | 'adding'>
 
 /** Replicas that a reassignment is adding do not count, or writes would stop until they have caught up. */
@@ -26,16 +27,16 @@ export function effectiveMinInSync(setting: MinInSyncSetting, partition: Assignm
 }
 
 /**
- * The setting of a topic on a broker whose own setting is `ofBroker`. A default that is stored for older brokers (see
- * MinInSyncPolicy) is a lower bound: the controller may rely on it.
+ * The setting of a topic on a broker whose own setting is `brokerSetting`. A default that is stored for older brokers
+ * (see MinInSyncPolicy) is a lower bound: the controller may rely on it.
  */
 export function minInSyncOfTopic(
-  { configs, automatic }: Pick<TopicImage, 'configs' | 'automatic'>,
-  ofBroker: MinInSyncSetting
+  { configs, automatic }: TopicConfigs,
+  brokerSetting: MinInSyncSetting
 ): MinInSyncSetting {
   const own = parseMinInSync(configs.get(MIN_IN_SYNC))
-  if (own === null) return ofBroker
-  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(own, ofBroker ?? own) : own
+  if (own === null) return brokerSetting
+  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(own, brokerSetting ?? own) : own
 }
 
 /** Like every stored setting, one that cannot be parsed counts as not set. */
@@ -45,10 +46,7 @@ export function parseMinInSync(text: string | null | undefined): MinInSyncSettin
 }
 
 /** The settings that a user has set on the topic, without stored defaults. */
-export function explicitConfigs({
-  configs,
-  automatic
-}: Pick<TopicImage, 'configs' | 'automatic'>): ReadonlyMap<string, string> {
+export function explicitConfigs({ configs, automatic }: TopicConfigs): ReadonlyMap<string, string> {
   if (automatic === undefined || automatic.size === 0) return configs
   return new Map([...configs].filter(([key]) => !automatic.has(key)))
 }

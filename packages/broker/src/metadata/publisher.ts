@@ -1,36 +1,29 @@
 // Applies the metadata image to this broker: opens its partitions at startup, then applies each committed change.
+
 import type { Clock } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
-import type { MetadataImage, TopicImage } from './image.ts'
+import type { DirectoryAssignment, MetadataImage, TopicImage } from './image.ts'
 
 // The subsystems are declared by their shape, because they are in layers above the metadata.
-interface LocalReplicas<Assignment> {
-  readonly recoverySyncs: PendingSyncs
+interface LocalReplicas {
+  readonly recoverySyncs: { whenDurable(): Promise<void> | null }
   onReopened: (() => void) | null
   applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
   cleanUpDirectories(image: MetadataImage): Iterable<void>
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
-  takeAssignments(): readonly Assignment[]
+  takeAssignments(): readonly DirectoryAssignment[]
 }
 
-interface PendingSyncs {
-  whenDurable(): Promise<void> | null
-}
-
-interface LocalCoordinators {
-  onLeadershipChange(): void
-}
-
-export interface MetadataPublisherOptions<Assignment> {
+export interface MetadataPublisherOptions {
   readonly clock: Clock
   readonly nodeId: number
   readonly controller: {
     readonly image: MetadataImage
     onImage(listener: (changed: ReadonlySet<string>) => Promise<void> | null, known: readonly TopicImage[]): void
-    assignDirectories(nodeId: number, assignments: readonly Assignment[]): Promise<unknown>
+    assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<unknown>
   }
-  readonly partitions: LocalReplicas<Assignment>
-  readonly coordinators: LocalCoordinators
+  readonly partitions: LocalReplicas
+  readonly coordinators: { onLeadershipChange(): void }
   /** Called first for each change, so that dynamic settings take effect with the record that changed them. */
   readonly applySettings: () => void
 }
@@ -41,13 +34,13 @@ export interface MetadataChangeLog {
   close(): void
 }
 
-export class MetadataPublisher<Assignment = unknown> {
-  readonly #options: MetadataPublisherOptions<Assignment>
+export class MetadataPublisher {
+  readonly #options: MetadataPublisherOptions
   /** The topics when `openPartitions` began. `start` catches up with the changes since then. */
   #opened: readonly TopicImage[] = []
   #events: MetadataChangeLog | null = null
 
-  constructor(options: MetadataPublisherOptions<Assignment>) {
+  constructor(options: MetadataPublisherOptions) {
     this.#options = options
   }
 

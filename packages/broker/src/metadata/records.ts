@@ -49,6 +49,33 @@ export interface PartitionImage {
   readonly directories?: readonly string[]
 }
 
+/** Whether a broker may lead partitions and count among their replicas. */
+export interface BrokerState {
+  /** The broker's session has timed out, or its process is known to have exited. */
+  readonly isFenced: boolean
+  /** The broker is in controlled shutdown, so its leaderships move to other brokers. */
+  readonly isStopping: boolean
+  /** One of the broker's disks is full, so elections prefer other ISR members. Undefined: false. */
+  readonly isFull?: boolean
+}
+
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** `host` and `port` are those of the first listener. */
+export interface BrokerInfo extends Endpoint {
+  readonly nodeId: number
+  /** The endpoints by listener name. Undefined in registrations of earlier releases. */
+  readonly endpoints?: Readonly<Record<string, Endpoint>>
+  readonly rack: string | null
+  /** The highest inter-broker protocol version of the broker's release. Undefined: 0. */
+  readonly maxVersion?: number
+  /** The broker's release stores the broker epoch in the clean shutdown marker. Undefined: false. */
+  readonly hasEpochMarker?: boolean
+}
+
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
   /** `deletedTopicIds`: in snapshots only, oldest first. */
@@ -56,28 +83,9 @@ export type MetadataRecord =
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number }
   /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */
-  | {
-      readonly type: 'broker'
-      readonly nodeId: number
-      readonly host: string
-      readonly port: number
-      readonly rack: string | null
-      /** See BrokerInfo. */
-      readonly endpoints?: Readonly<Record<string, { readonly host: string; readonly port: number }>>
-      readonly isClean: boolean
-      /** See RegisteredBroker. */
-      readonly epoch?: number
-      readonly maxVersion?: number
-      readonly hasEpochMarker?: boolean
-    }
-  /** See BrokerState. A registration resets all these flags. */
-  | {
-      readonly type: 'broker-state'
-      readonly nodeId: number
-      readonly isFenced: boolean
-      readonly isStopping: boolean
-      readonly isFull?: boolean
-    }
+  | ({ readonly type: 'broker'; readonly isClean: boolean; readonly epoch?: number } & BrokerInfo)
+  /** A registration resets all these flags. */
+  | ({ readonly type: 'broker-state'; readonly nodeId: number } & BrokerState)
   /** A broker is unregistered. `epoch`: the highest broker epoch so far; see RegisteredBroker. */
   | { readonly type: 'broker-removed'; readonly nodeId: number; readonly epoch: number }
   | { readonly type: 'topic'; readonly name: string; readonly id: string }

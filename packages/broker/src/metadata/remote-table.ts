@@ -57,7 +57,6 @@ export interface RemoteStoreRecord {
 
 /** Keeps a snapshot's records small. */
 const SEGMENTS_PER_RECORD = 200
-const NO_LOGS: ReadonlyMap<number, RemoteLog> = new Map()
 
 export class RemoteTable {
   /** The cluster's object store, or null if it never had one. */
@@ -69,11 +68,6 @@ export class RemoteTable {
     return this.#logs.get(topicId)?.get(index)
   }
 
-  /** A topic's remote logs, by partition index. */
-  logsOf(topicId: string): ReadonlyMap<number, RemoteLog> {
-    return this.#logs.get(topicId) ?? NO_LOGS
-  }
-
   *all(): Generator<{ readonly topicId: string; readonly index: number; readonly log: RemoteLog }> {
     for (const [topicId, logs] of this.#logs) for (const [index, log] of logs) yield { topicId, index, log }
   }
@@ -81,7 +75,7 @@ export class RemoteTable {
   apply(record: RemoteLogRecord): void {
     const { topicId, index, startOffset, endOffset, sequence, leaderEpoch } = record
     const logs = this.#logs.get(topicId) ?? new Map<number, RemoteLog>()
-    const segments = keptSegments(logs.get(index)?.segments ?? [], record).concat(record.added)
+    const segments = retainedSegments(logs.get(index)?.segments ?? [], record).concat(record.added)
     let sizeBytes = 0
     for (const segment of segments) sizeBytes += segment.sizeBytes
     this.#logs.set(topicId, logs.set(index, { startOffset, endOffset, sequence, leaderEpoch, segments, sizeBytes }))
@@ -102,14 +96,8 @@ export class RemoteTable {
       const { segments, sizeBytes: _, ...bounds } = log
       for (let at = 0; at === 0 || at < segments.length; at += SEGMENTS_PER_RECORD) {
         const added = segments.slice(at, at + SEGMENTS_PER_RECORD)
-        yield {
-          type: 'remote-log',
-          topicId,
-          index,
-          ...bounds,
-          endOffset: added.at(-1)?.endOffset ?? log.endOffset,
-          added
-        }
+        const endOffset = added.at(-1)?.endOffset ?? log.endOffset
+        yield { type: 'remote-log', topicId, index, ...bounds, endOffset, added }
       }
     }
   }
@@ -140,15 +128,15 @@ export function segmentIndexAt(segments: readonly RemoteSegment[], offset: numbe
   return low
 }
 
-function keptSegments(segments: readonly RemoteSegment[], record: RemoteLogRecord): RemoteSegment[] {
+function retainedSegments(segments: readonly RemoteSegment[], record: RemoteLogRecord): RemoteSegment[] {
   const { startOffset, added, copiedOffset = 0 } = record
   const untilOffset = added[0]?.baseOffset ?? record.endOffset
   if (untilOffset <= startOffset) return []
-  const kept = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
-  for (const [at, segment] of kept.entries()) {
+  const retained = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
+  for (const [at, segment] of retained.entries()) {
     if (segment.baseOffset >= copiedOffset) break
     const { origin, ...copied } = segment
-    if (origin !== undefined) kept[at] = copied
+    if (origin !== undefined) retained[at] = copied
   }
-  return kept
+  return retained
 }

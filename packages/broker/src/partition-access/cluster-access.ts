@@ -1,4 +1,5 @@
 // The PartitionReader and PartitionWriter for the whole cluster: they pick the local or the peer implementation.
+
 import { readProducerId } from '@streambus/protocol/records'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -22,7 +23,7 @@ import {
   type ReadOptions,
   type ReadRequest
 } from './partition-access.ts'
-import { type PeerCall, PeerReader, PeerWriter } from './peer-access.ts'
+import { type PeerCall, peerAccess } from './peer-access.ts'
 import { InFlightLimit, type Router } from './router.ts'
 
 /** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
@@ -65,7 +66,7 @@ export class ClusterReader implements PartitionReader {
     const outcomes = await router.each(
       request.partitions,
       { locate: partition => leaderOf(image, topic, partition), timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS },
-      (brokerId, partitions) => this.#on(brokerId).offsets({ topic, partitions, timestamp })
+      (brokerId, partitions) => this.#forBroker(brokerId).offsets({ topic, partitions, timestamp })
     )
     return outcomes.map((outcome, at) => {
       const follower = this.#fallback(outcome, { topic, partition: request.partitions[at] as number }, options)
@@ -78,7 +79,7 @@ export class ClusterReader implements PartitionReader {
     const locate = (): Outcome<number> => leaderOf(image, request.topic, request.partition)
     const route = { locate, timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS, limitOf: this.#limitOf }
     try {
-      return await router.one(route, brokerId => this.#on(brokerId).read(request))
+      return await router.one(route, brokerId => this.#forBroker(brokerId).read(request))
     } catch (error) {
       const follower = this.#fallback(error, request, options)
       if (follower === null) throw error
@@ -86,8 +87,8 @@ export class ClusterReader implements PartitionReader {
     }
   }
 
-  #on(brokerId: number): PartitionReader {
-    return brokerId === this.#options.nodeId ? this.#local : new PeerReader(this.#options.peer(brokerId))
+  #forBroker(brokerId: number): PartitionReader {
+    return brokerId === this.#options.nodeId ? this.#local : peerAccess(this.#options.peer(brokerId))
   }
 
   /** The local replica to read if the leader runs an older release. It must be in the ISR, or it may lack records. */
@@ -126,7 +127,7 @@ export class ClusterWriter implements PartitionWriter {
       isIdempotent: readProducerId(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0) >= 0,
       limitOf: this.#limitOf
     }
-    return this.#options.router.one(route, brokerId => this.#on(brokerId).append(request))
+    return this.#options.router.one(route, brokerId => this.#forBroker(brokerId).append(request))
   }
 
   producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
@@ -135,12 +136,12 @@ export class ClusterWriter implements PartitionWriter {
     return router.each(
       request.partitions,
       { locate, timeoutMs: WRITE_TIMEOUT_MS, leaderlessMs: WRITE_LEADERLESS_MS },
-      (brokerId, partitions) => this.#on(brokerId).producerPositions({ ...request, partitions })
+      (brokerId, partitions) => this.#forBroker(brokerId).producerPositions({ ...request, partitions })
     )
   }
 
-  #on(brokerId: number): PartitionWriter {
-    return brokerId === this.#options.nodeId ? this.#local : new PeerWriter(this.#options.peer(brokerId))
+  #forBroker(brokerId: number): PartitionWriter {
+    return brokerId === this.#options.nodeId ? this.#local : peerAccess(this.#options.peer(brokerId))
   }
 }
 

@@ -45,17 +45,17 @@ export class LocalReader implements PartitionReader {
 
   async offsets({ topic, partitions, timestamp }: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
     const leaders = partitions.map(index => this.#partitions.leader(topic, index))
-    const led = leaders.filter(leader => typeof leader !== 'string')
+    const leaderships = leaders.filter(leader => typeof leader !== 'string')
     // As in ListOffsets: the end offset includes what was acknowledged with acks=1.
     await untilAllCommitted(
-      led.filter(leader => !leader.isUnderMinIsr),
+      leaderships.filter(leader => !leader.isUnderMinIsr),
       COMMIT_WAIT_MS
     )
     const outcomes = await Promise.all(
       leaders.map(async leader =>
         typeof leader === 'string'
           ? leaderError(leader)
-          : loaded(leader, () => leaderOffsets(leader, timestamp)).catch(asOutcome)
+          : readWhenLoaded(leader, () => leaderOffsets(leader, timestamp)).catch(asOutcome)
       )
     )
     if (timestamp === null) return outcomes
@@ -69,7 +69,7 @@ export class LocalReader implements PartitionReader {
     // What is committed is served even if a new leader's high watermark does not catch up in time.
     if (!leader.isHighWatermarkCurrent && leader.inSyncCount >= leader.minInSync)
       await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
-    return loaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
+    return readWhenLoaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
   }
 }
 
@@ -79,7 +79,7 @@ function leaderOffsets(leader: Leadership, timestamp: number | null): PartitionO
 }
 
 /** Waits for the remote data that `read` needs, as long as the leadership lasts. */
-function loaded<T>(leader: Leadership, read: () => T): Promise<T> {
+function readWhenLoaded<T>(leader: Leadership, read: () => T): Promise<T> {
   const attempt = (): T => {
     if (leader.endedBy !== null) throw leaderError(leader.endedBy)
     return read()
@@ -89,14 +89,14 @@ function loaded<T>(leader: Leadership, read: () => T): Promise<T> {
 
 export function replicaOffsets(replica: Replica, timestamp: number | null): Outcome<PartitionOffsets> {
   try {
-    return readable(() => offsetsOf(replica, timestamp))
+    return withAccessErrors(() => offsetsOf(replica, timestamp))
   } catch (error) {
     return asOutcome(error)
   }
 }
 
 export function readReplica(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
-  return readable(() => batchesOf(replica, leaderEpoch, request))
+  return withAccessErrors(() => batchesOf(replica, leaderEpoch, request))
 }
 
 function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets {
@@ -107,17 +107,17 @@ function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets
 
 function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
   const offsets = { topicId: replica.topicId, leaderEpoch, ...logOffsets(replica) }
-  const wantedOffset = Math.max(request.fromOffset, offsets.logStartOffset)
+  const startOffset = Math.max(request.fromOffset, offsets.logStartOffset)
   const untilOffset = replica.readableEndOffset(request.isReadCommitted ? 'committed' : 'uncommitted')
-  if (wantedOffset >= untilOffset)
-    return { ...offsets, batches: Buffer.alloc(0), nextOffset: wantedOffset, uncommitted: [] }
+  if (startOffset >= untilOffset)
+    return { ...offsets, batches: Buffer.alloc(0), nextOffset: startOffset, uncommitted: [] }
   const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
-  const remote = readRemote(replica, wantedOffset, limits)
+  const remote = readRemote(replica, startOffset, limits)
   if (remote !== null) {
     const { batches, nextOffset, aborted } = remote
     return { ...offsets, batches: Buffer.from(batches), nextOffset, uncommitted: aborted.map(asUncommitted) }
   }
-  const fromOffset = localOffset(replica, wantedOffset)
+  const fromOffset = localOffset(replica, startOffset)
   const read = replica.read({ fromOffset, untilOffset, ...limits })
   const { nextOffset } = read
   // The read buffer returns to its pool.
@@ -156,7 +156,7 @@ function uncommittedIn(
   return [...aborted, ...open].filter(({ producerId }) => producerIds.has(producerId))
 }
 
-function readable<T>(read: () => T): T {
+function withAccessErrors<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {

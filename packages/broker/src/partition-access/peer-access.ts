@@ -2,18 +2,11 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { RpcHandlers, RpcName, RpcRequest, RpcResponse } from '../rpc/table.ts'
 import {
-  type AppendRequest,
   asOutcome,
   DataAccessError,
-  type OffsetsRequest,
   type Outcome,
-  type PartitionBatches,
-  type PartitionOffsets,
   type PartitionReader,
   type PartitionWriter,
-  type ProducerPosition,
-  type ProducerRequest,
-  type ReadRequest,
   unwrap
 } from './partition-access.ts'
 
@@ -28,36 +21,15 @@ interface WireOutcome<T> {
   readonly error?: { readonly name: string; readonly message: string; readonly isUncertain: boolean } | undefined
 }
 
-export class PeerReader implements PartitionReader {
-  readonly #call: PeerCall
-
-  constructor(call: PeerCall) {
-    this.#call = call
-  }
-
-  async offsets(request: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
-    return (await this.#call('partitionOffsets', [request])).map(fromWire)
-  }
-
-  read(request: ReadRequest): Promise<PartitionBatches> {
-    return this.#call('readPartition', [request])
-  }
-}
-
-export class PeerWriter implements PartitionWriter {
-  readonly #call: PeerCall
-
-  constructor(call: PeerCall) {
-    this.#call = call
-  }
-
-  async append(request: AppendRequest): Promise<number> {
-    checkSize(request.batch)
-    return unwrap(fromWire(await this.#call('appendPartition', [request])))
-  }
-
-  async producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
-    return (await this.#call('producerPositions', [request])).map(fromWire)
+export function peerAccess(call: PeerCall): PartitionReader & PartitionWriter {
+  return {
+    offsets: async request => (await call('partitionOffsets', [request])).map(fromWire),
+    read: request => call('readPartition', [request]),
+    async append(request) {
+      checkSize(request.batch)
+      return unwrap(fromWire(await call('appendPartition', [request])))
+    },
+    producerPositions: async request => (await call('producerPositions', [request])).map(fromWire)
   }
 }
 

@@ -22,13 +22,13 @@ export class ReplicaSizeReader {
   }
 
   /** Bytes per partition, or null where the broker has no open replica. Null: the broker did not respond. */
-  async of(brokerId: number, wanted: PartitionIds): Promise<(number | null)[] | null> {
+  async of(brokerId: number, ids: PartitionIds): Promise<(number | null)[] | null> {
     const { nodeId, image, peers } = this.#options
-    if (brokerId === nodeId) return this.#local(wanted)
+    if (brokerId === nodeId) return this.#local(ids)
     // A request to a fenced broker would only wait for its timeout.
     if (image.brokers.get(brokerId)?.isFenced !== false) return null
     try {
-      return (await peers.call(brokerId, 'replicaSizes', [wanted])) as (number | null)[]
+      return (await peers.call(brokerId, 'replicaSizes', [ids])) as (number | null)[]
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null
@@ -36,12 +36,12 @@ export class ReplicaSizeReader {
   }
 
   services(): Services {
-    return new Map([['replicaSizes', async (wanted: PartitionIds) => this.#local(wanted)]])
+    return new Map([['replicaSizes', async (ids: PartitionIds) => this.#local(ids)]])
   }
 
-  #local(wanted: PartitionIds): (number | null)[] {
+  #local(ids: PartitionIds): (number | null)[] {
     const { image, partitions } = this.#options
-    return wanted.map(({ topicId, index }) => {
+    return ids.map(({ topicId, index }) => {
       const topic = image.topicById(topicId)
       return (topic && partitions.find(topic.name, index)?.log.sizeBytes) ?? null
     })

@@ -1,5 +1,7 @@
 // Sends requests to the broker that leads a partition or coordinates a key, and retries them across a failover.
+
 import type { Clock } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import { asOutcome, DataAccessError, type Outcome, unwrap } from './partition-access.ts'
 
@@ -76,7 +78,7 @@ export class Router {
       })
       // The last attempt needs time for a response, or its timeout would replace the real error.
       if (pending.length === 0 || nextMs + BACKOFF_MS_MAX >= timeoutMs || this.#isClosed()) break
-      await new Promise<void>(resolve => void clock.after(backoffMs, resolve))
+      await sleep(clock, backoffMs)
     }
     return keys.map(key => {
       const outcome = outcomes.get(key) as Outcome<T>

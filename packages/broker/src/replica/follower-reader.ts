@@ -1,6 +1,7 @@
 // Fetching from followers (KIP-392): selects the replica nearest to a consumer, and serves reads on a follower.
 
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
+import type { RegisteredBroker } from '../metadata/image.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import type { Leadership } from './leadership.ts'
@@ -46,17 +47,12 @@ export class FollowerReader implements ReplicaReader {
   }
 }
 
-interface BrokerLocation {
-  readonly rack: string | null
-  readonly isFenced: boolean
-}
-
 /**
  * Selects the in-sync follower in `rack` with the highest log end, if it has `fetchOffset`; −1: use the leader.
  * `brokers` is read on each call and may change.
  */
 export function nearestReplica(
-  brokers: ReadonlyMap<number, BrokerLocation>,
+  brokers: ReadonlyMap<number, Pick<RegisteredBroker, 'rack' | 'isFenced'>>,
   nodeId: number
 ): (leadership: Leadership, rack: string, fetchOffset: number) => number {
   return ({ inSync }, rack, fetchOffset) => {
@@ -64,8 +60,8 @@ export function nearestReplica(
     let nearest = -1
     let endOffset = fetchOffset - 1
     for (const brokerId of inSync.members) {
-      const place = brokers.get(brokerId)
-      if (place === undefined || place.isFenced || place.rack !== rack) continue
+      const broker = brokers.get(brokerId)
+      if (broker === undefined || broker.isFenced || broker.rack !== rack) continue
       const end = inSync.followerEndOffset(brokerId)
       if (end <= endOffset) continue
       nearest = brokerId

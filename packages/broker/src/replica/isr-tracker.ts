@@ -315,9 +315,7 @@ export class IsrTracker {
   }
 
   /** Each follower's lag, for metrics. */
-  *lags(
-    leader: LeaderOffsets
-  ): Generator<{ readonly brokerId: number; readonly messages: number; readonly ms: number }> {
+  *lags(leader: LeaderOffsets): Generator<{ brokerId: number; messages: number; ms: number }> {
     const nowMs = this.#host.clock.monotonicMs()
     for (const { brokerId, endOffset, caughtUpMs } of this.#followers) {
       const messages = leader.logEndOffset - Math.max(0, endOffset)
@@ -428,8 +426,8 @@ export class IsrTracker {
     const { topicId, index } = this.#options
     const epochOf = (id: number): number =>
       this.#followers.find(({ brokerId }) => brokerId === id)?.contact?.brokerEpoch ?? -1
-    const wanted = members.map(brokerId => ({ brokerId, brokerEpoch: epochOf(brokerId) }))
-    return { topicId, index, leaderEpoch, partitionEpoch, isr: wanted }
+    const isr = members.map(brokerId => ({ brokerId, brokerEpoch: epochOf(brokerId) }))
+    return { topicId, index, leaderEpoch, partitionEpoch, isr }
   }
 
   #send(proposal: IsrProposal, isRetry: boolean): void {

@@ -1,6 +1,6 @@
 // Creates the directories of new partitions, many at a time, before the partitions are opened.
 
-import { DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
+import { type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
 import { runInLockstep } from '@streambus/base/scheduling'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -18,72 +18,55 @@ interface NewPartition {
 /**
  * Creating a partition while opening it would block the event loop on several fsyncs. A directory is built under a
  * temporary name, which the next start deletes, and renamed when its files are durable. If that fails, opening the
- * partition creates it.
+ * partition creates it. Returns null if no directory is missing. `isOpen`: this broker has the partition.
  */
-export class NewPartitions {
-  readonly #options: ReplicaOpenerOptions
-
-  constructor(options: ReplicaOpenerOptions) {
-    this.#options = options
-  }
-
-  /** Creates the missing directories, or returns null if there are none. `isOpen`: this broker has the partition. */
-  create(
-    image: MetadataImage,
-    topics: Iterable<string>,
-    isOpen: (topic: string, index: number) => boolean
-  ): Promise<void> | null {
-    const { directories, idOf, nodeId } = this.#options
-    const wanted: NewPartition[] = []
-    for (const name of topics) {
-      const topic = image.topicByName(name)
-      for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
-        if (isOpen(name, index)) continue
-        const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
-        if (logDir !== undefined) wanted.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
-      }
-    }
-    return wanted.length === 0 ? null : this.#createAll(wanted)
-  }
-
-  async #createAll(wanted: readonly NewPartition[]): Promise<void> {
-    for (const logDir of new Set(wanted.map(each => each.logDir))) {
-      const here = wanted.filter(each => each.logDir === logDir)
-      const created: string[] = []
-      try {
-        logDir.forgetCheckpoints(here)
-        await this.#createIn(here, created)
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        for (const path of created) tryDisk(() => this.#options.disk.removeDirectory(path))
-      }
+export function createPartitionDirectories(
+  options: ReplicaOpenerOptions,
+  image: MetadataImage,
+  topics: Iterable<string>,
+  isOpen: (topic: string, index: number) => boolean
+): Promise<void> | null {
+  const { directories, idOf, nodeId } = options
+  const missing: NewPartition[] = []
+  for (const name of topics) {
+    const topic = image.topicByName(name)
+    for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
+      if (isOpen(name, index)) continue
+      const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
+      if (logDir !== undefined) missing.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }
   }
+  return missing.length === 0 ? null : createAll(options, missing)
+}
 
-  async #createIn(wanted: readonly NewPartition[], created: string[]): Promise<void> {
-    const { disk, clock } = this.#options
-    await runInLockstep(
-      clock,
-      wanted.map(each => this.#create(each, created))
-    )
-    const [first] = wanted
-    if (created.length > 0 && first !== undefined) await syncedDirectory(disk, first.logDir.path)
-  }
-
-  /** Adds the partition's path to `created`, unless it exists already or cannot be created. */
-  *#create({ logDir, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
-    const { disk } = this.#options
-    const path = logDir.partitionPath(topic, partition)
-    if (disk.exists(path)) return
-    const hidden = deletionPath(path, topicId)
+async function createAll({ disk, clock }: ReplicaOpenerOptions, missing: readonly NewPartition[]): Promise<void> {
+  for (const logDir of new Set(missing.map(each => each.logDir))) {
+    const inLogDir = missing.filter(each => each.logDir === logDir)
+    const created: string[] = []
     try {
-      if (disk.exists(hidden)) disk.removeDirectory(hidden)
-      yield* beginLog(disk, hidden, topicIdFile(topicId))
-      disk.rename(hidden, path)
-      created.push(path)
+      logDir.forgetCheckpoints(inLogDir)
+      const works = inLogDir.map(each => create(disk, each, created))
+      await runInLockstep(clock, works)
+      if (created.length > 0) await syncedDirectory(disk, logDir.path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      tryDisk(() => disk.removeDirectory(hidden))
+      for (const path of created) tryDisk(() => disk.removeDirectory(path))
     }
+  }
+}
+
+/** Adds the partition's path to `created`, unless it exists already or cannot be created. */
+function* create(disk: Disk, { logDir, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
+  const path = logDir.partitionPath(topic, partition)
+  if (disk.exists(path)) return
+  const temporary = deletionPath(path, topicId)
+  try {
+    if (disk.exists(temporary)) disk.removeDirectory(temporary)
+    yield* beginLog(disk, temporary, topicIdFile(topicId))
+    disk.rename(temporary, path)
+    created.push(path)
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    tryDisk(() => disk.removeDirectory(temporary))
   }
 }

@@ -61,19 +61,31 @@ function strayPath(disk: Disk, directory: string, topicId: string): string {
  * Renames a directory so that it is no longer a partition. A 'stray' is kept for the operator, because data that the
  * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
  */
-export function setAside(disk: Disk, directory: string, topicId: string, why: RemovalReason): string {
-  const aside = why === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
-  if (why === 'deleted') disk.removeDirectory(aside)
+export function setAside(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
+  const renamed = reason === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
+  if (reason === 'deleted') disk.removeDirectory(renamed)
   // An operator may have removed it while the broker was running.
-  if (!disk.exists(directory)) return aside
+  if (!disk.exists(directory)) return renamed
   try {
-    disk.rename(directory, aside)
+    disk.rename(directory, renamed)
   } catch (error) {
     if (!mayBeInUse(error)) throw error
     // A slow consumer, a running fsync or the log cleaner still has a file of the closed log open.
-    moveOpenDirectory(disk, { from: directory, to: aside, trash: deletionPath(directory, `empty.${topicId}`), why })
+    moveOpenDirectory(disk, {
+      from: directory,
+      to: renamed,
+      trash: deletionPath(directory, `empty.${topicId}`),
+      reason
+    })
   }
-  return aside
+  return renamed
+}
+
+/** Like `setAside`, and fsyncs the log directory. */
+export function setAsideDurably(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
+  const renamed = setAside(disk, directory, topicId, reason)
+  disk.syncDirectory(parentOf(directory))
+  return renamed
 }
 
 /** The directories of interrupted deletions. */
@@ -92,20 +104,20 @@ interface DirectoryMove {
   readonly to: string
   /** An unused name that the next start deletes. */
   readonly trash: string
-  readonly why: RemovalReason
+  readonly reason: RemovalReason
 }
 
 const REASONS: readonly RemovalReason[] = ['deleted', 'stray']
-const markerOf = (why: RemovalReason): string => `.set-aside-${why}`
+const markerOf = (reason: RemovalReason): string => `.set-aside-${reason}`
 
 /**
  * Moves a partition directory file by file, because Windows cannot rename a directory that contains an open file. A
  * durable marker in `from` is the commit point, so a crash never leaves a partial log that passes for a complete one.
  * The marker and the name `from` disappear in one rename. Throws DiskError.
  */
-function moveOpenDirectory(disk: Disk, { from, to, trash, why }: DirectoryMove): void {
+function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMove): void {
   const parent = parentOf(from)
-  const marker = markerOf(why)
+  const marker = markerOf(reason)
   disk.open(`${from}/${marker}`, { create: true }).close()
   disk.syncDirectory(from)
   disk.makeDirectory(to)
@@ -121,5 +133,5 @@ function moveOpenDirectory(disk: Disk, { from, to, trash, why }: DirectoryMove):
 
 /** Why a directory was being moved when the broker crashed; null for any other directory. */
 export function interruptedMove(disk: Disk, directory: string): RemovalReason | null {
-  return REASONS.find(why => disk.exists(`${directory}/${markerOf(why)}`)) ?? null
+  return REASONS.find(reason => disk.exists(`${directory}/${markerOf(reason)}`)) ?? null
 }

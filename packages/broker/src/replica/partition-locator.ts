@@ -1,8 +1,9 @@
 // Finds a partition's log directory from the metadata. A missing log is never replaced by an empty one.
+
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { interruptedMove, markerPath, readTopicId, setAside } from './partition-files.ts'
+import { interruptedMove, markerPath, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {
@@ -79,39 +80,39 @@ export class PartitionLocator {
    */
   find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
     const { directories, idOf, lostIds } = this.#options
-    const holders = this.#holders(topic, index)
-    const named = directories.find(directory => idOf(directory) === directoryId)
-    const logDir = holders.find(({ directory }) => directory === named)
+    const copies = this.#copies(topic, index)
+    const assigned = directories.find(directory => idOf(directory) === directoryId)
+    const logDir = copies.find(({ directory }) => directory === assigned)
     if (logDir !== undefined) {
-      for (const { directory } of holders) {
-        if (directory !== named) this.#setAside(directory.partitionPath(topic.name, index), topic.id)
+      for (const { directory } of copies) {
+        if (directory !== assigned) this.#setAside(directory.partitionPath(topic.name, index), topic.id)
       }
       return logDir
     }
-    const isOpen = directoryId === undefined || directoryId === '' || lostIds.has(directoryId)
-    if (named === undefined && !isOpen) throw this.#missing(topic, index, directoryId)
-    const [holder, second] = holders
-    if (holder !== undefined && second !== undefined) {
-      const paths = holders.map(({ directory }) => directory.path).join(' and ')
+    const isUnassigned = directoryId === undefined || directoryId === '' || lostIds.has(directoryId)
+    if (assigned === undefined && !isUnassigned) throw this.#missing(topic, index, directoryId)
+    const [copy, second] = copies
+    if (copy !== undefined && second !== undefined) {
+      const paths = copies.map(({ directory }) => directory.path).join(' and ')
       const both = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
       throw new PartitionMissing(`${both}: move one of them out of log.dirs and restart`)
     }
     // An operator has moved the partition while the broker was down.
-    if (holder !== undefined) return holder
+    if (copy !== undefined) return copy
     if (directoryId === undefined) {
       const nowhere = `no log directory holds ${topic.name}-${index}`
       throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
     }
-    if (named !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, named)
+    if (assigned !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, assigned)
     // The partition is new, or the broker crashed before creating it.
-    return named === undefined ? null : { directory: named, exists: false, hasTopicId: false }
+    return assigned === undefined ? null : { directory: assigned, exists: false, hasTopicId: false }
   }
 
   /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
-  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, named?: LogDirectory): void {
+  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, assigned?: LogDirectory): void {
     if (partitions[index]?.replicas.length !== 1) return
     const listing = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
-    const logDir = listing.find(directory => directory === named) ?? listing[0]
+    const logDir = listing.find(directory => directory === assigned) ?? listing[0]
     if (logDir === undefined) return
     const path = logDir.partitionPath(name, index)
     // A move between log directories has its own message and remedy.
@@ -120,7 +121,7 @@ export class PartitionLocator {
     throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)
   }
 
-  #holders(topic: TopicImage, index: number): PartitionLocation[] {
+  #copies(topic: TopicImage, index: number): PartitionLocation[] {
     const { disk, directories } = this.#options
     return directories.flatMap(directory => {
       const path = directory.partitionPath(topic.name, index)
@@ -138,18 +139,14 @@ export class PartitionLocator {
   }
 
   #delete(path: string, topicId: string): [] {
-    const { disk } = this.#options
-    const aside = setAside(disk, path, topicId, 'deleted')
-    disk.syncDirectory(parentOf(path))
-    this.#deletions?.onDeleted(aside, topicId)
+    const renamed = setAsideDurably(this.#options.disk, path, topicId, 'deleted')
+    this.#deletions?.onDeleted(renamed, topicId)
     return []
   }
 
   #setAside(path: string, topicId: string): [] {
     const { disk, onStray } = this.#options
-    const aside = setAside(disk, path, topicId, 'stray')
-    disk.syncDirectory(parentOf(path))
-    onStray(aside)
+    onStray(setAsideDurably(disk, path, topicId, 'stray'))
     return []
   }
 

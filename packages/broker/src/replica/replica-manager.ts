@@ -20,7 +20,7 @@ import {
 } from './hosted-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
-import { NewPartitions } from './new-partitions.ts'
+import { createPartitionDirectories } from './new-partitions.ts'
 import { type Deletions, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
@@ -74,7 +74,6 @@ export class ReplicaManager {
   readonly #withWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
   readonly #topicsWithFlushMs = new Set<TopicEntry>()
-  readonly #newPartitions: NewPartitions
   readonly #opener: ReplicaOpener
   readonly #remover: ReplicaRemover
   #image: MetadataImage | null = null
@@ -82,7 +81,6 @@ export class ReplicaManager {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
-    this.#newPartitions = new NewPartitions(options)
     this.#remover = new ReplicaRemover(options)
     const deletions: Deletions = {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
@@ -191,11 +189,11 @@ export class ReplicaManager {
     if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
-    const damaged = this.#corrupt.get(keyOf(entry, { index }))
-    if (damaged === undefined) return OFFLINE_REPORT
+    const corrupt = this.#corrupt.get(keyOf(entry, { index }))
+    if (corrupt === undefined) return OFFLINE_REPORT
     try {
       const [path] = this.#remover.pathsOf(entry, index)
-      return (damaged.report ??= reportUnreadable(path === undefined ? null : findLastBatch(this.#options.disk, path)))
+      return (corrupt.report ??= reportUnreadable(path === undefined ? null : findLastBatch(this.#options.disk, path)))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return OFFLINE_REPORT
@@ -248,7 +246,7 @@ export class ReplicaManager {
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    const created = this.#newPartitions.create(image, topics, (topic, index) => this.#isAssigned(topic, index))
+    const created = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return created === null ? apply() : created.then(apply).then(() => {})
   }
@@ -266,10 +264,10 @@ export class ReplicaManager {
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
     this.#image = image
     for (const name of topics) {
-      const wanted = image.topicByName(name)
+      const topic = image.topicByName(name)
       const existing = this.#byName.get(name)
-      if (existing !== undefined && existing.id !== wanted?.id) yield* this.#deleteTopic(existing)
-      if (wanted !== undefined) yield* this.#update(wanted)
+      if (existing !== undefined && existing.id !== topic?.id) yield* this.#deleteTopic(existing)
+      if (topic !== undefined) yield* this.#update(topic)
     }
   }
 
@@ -368,9 +366,9 @@ export class ReplicaManager {
     hosted: HostedPartition | null
   ): Generator<void, void> {
     const logs = hosted === null ? this.#remover.removablePathsOf(entry, index) : [hosted.replica.log]
-    const isKept = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
+    const mustQuarantine = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
     const paths = this.#detach(entry, index, undefined)
-    if (isKept) this.#remover.quarantine(entry, index, paths)
+    if (mustQuarantine) this.#remover.quarantine(entry, index, paths)
     else yield* this.#remover.deleteReplica(entry, index, paths)
   }
 

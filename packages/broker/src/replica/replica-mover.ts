@@ -1,12 +1,13 @@
 // Moves replicas between this broker's log directories while they serve clients (AlterReplicaLogDirs).
-import { type Clock, type Disk, DiskError, parentOf, syncedDirectory, type Timer } from '@streambus/base'
+
+import { DiskError, parentOf, syncedDirectory, type Timer } from '@streambus/base'
 import { isUnreadable, LogCopy, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryAssignment, MetadataImage } from '../metadata/image.ts'
-import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { rejectThresholdBytes } from './log-dirs/space-watch.ts'
 import { findMarkers, markerPath, setAside } from './partition-files.ts'
 import type { Replica } from './replica.ts'
 import type { ReplicaManager } from './replica-manager.ts'
+import type { ReplicaOpenerOptions } from './replica-opener.ts'
 import type { DirectorySwitch } from './switch-directory.ts'
 
 /** The switch blocks the event loop while it copies and fsyncs the rest, which is at most this much. */
@@ -17,15 +18,10 @@ const RETRY_MS = 1_000
 
 export type MoveError = 'UNKNOWN_TOPIC_OR_PARTITION' | 'REPLICA_NOT_AVAILABLE' | 'KAFKA_STORAGE_ERROR'
 
-export interface ReplicaMoverOptions {
-  readonly clock: Clock
-  readonly disk: Disk
-  readonly nodeId: number
+export interface ReplicaMoverOptions
+  extends Pick<ReplicaOpenerOptions, 'clock' | 'disk' | 'nodeId' | 'directories' | 'idOf' | 'stateOf' | 'onFatal'> {
   readonly image: MetadataImage
   readonly partitions: ReplicaManager
-  readonly directories: readonly LogDirectory[]
-  readonly idOf: (directory: LogDirectory) => string
-  readonly stateOf: (directory: LogDirectory) => DirectoryState
   /** Asks the controller to record the assignment. Never rejects. */
   readonly assign: (assignment: DirectoryAssignment) => Promise<unknown>
   readonly bytesPerSecond: () => number
@@ -33,7 +29,6 @@ export interface ReplicaMoverOptions {
   readonly refuseBytes: () => number
   /** Called when a move has ended. If `error` is null, the replica is now in `target`. */
   readonly onEnded: (replica: Replica, target: LogDirectory, error: Error | null) => void
-  readonly onFatal: (error: DiskError) => void
 }
 
 /**

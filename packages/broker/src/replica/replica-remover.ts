@@ -1,13 +1,13 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
-import { parentOf, type Timer } from '@streambus/base'
+import type { Timer } from '@streambus/base'
 import { BackgroundTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import type { TopicEntry } from './hosted-partition.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
-import { findDeleted, readTopicId, setAside } from './partition-files.ts'
+import { findDeleted, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
 import { isSameTopic } from './partition-locator.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
@@ -79,7 +79,7 @@ export class ReplicaRemover {
   *deleteReplica(entry: TopicEntry, index: number, paths: readonly string[]): Generator<void, void> {
     this.#forgetCleanerOffset(entry, index)
     for (const path of paths) {
-      this.#deleted.add(this.#rename(path, entry.id, 'deleted'), entry.id)
+      this.#deleted.add(setAsideDurably(this.#options.disk, path, entry.id, 'deleted'), entry.id)
       yield
     }
   }
@@ -90,7 +90,7 @@ export class ReplicaRemover {
     for (const { soleReplicas, ballast } of this.#options.directories) {
       ballast.withReserve(() => soleReplicas.remove({ topicId: entry.id, index }))
     }
-    for (const path of paths) this.#options.onStray(this.#rename(path, entry.id, 'stray'))
+    for (const path of paths) this.#options.onStray(setAsideDurably(this.#options.disk, path, entry.id, 'stray'))
   }
 
   /** See ReplicaManager.cleanUpDirectories. */
@@ -138,13 +138,6 @@ export class ReplicaRemover {
 
   #forgetCleanerOffset({ name }: TopicEntry, index: number): void {
     for (const logDir of this.#options.directories) logDir.saveFirstDirtyOffset(name, index, null)
-  }
-
-  #rename(path: string, topicId: string, kind: 'deleted' | 'stray'): string {
-    const { disk } = this.#options
-    const renamed = setAside(disk, path, topicId, kind)
-    disk.syncDirectory(parentOf(path))
-    return renamed
   }
 }
 

@@ -30,7 +30,7 @@ export abstract class ReplicaState {
   #hasOtherIsrMember = false
   #uncleanEpoch = -1
   #isClosed = false
-  #standing: ReplicaRepairState = 'not-fetched'
+  #repairState: ReplicaRepairState = 'not-fetched'
   #lastAppendMs = 0
   #dataEndOffset = 0
   #lastDeletion: RecordDeletion | null = null
@@ -81,7 +81,7 @@ export abstract class ReplicaState {
   }
 
   get repairState(): ReplicaRepairState {
-    return this.#standing
+    return this.#repairState
   }
 
   /** The wall time of the last produced batch since startup; 0: none. */
@@ -127,27 +127,27 @@ export abstract class ReplicaState {
 
   /** The replica is the leader, so no other broker relies on its earlier fetches. */
   resetRepairState(): void {
-    this.#standing = 'not-fetched'
+    this.#repairState = 'not-fetched'
   }
 
   /** The replica begins to follow a leader. A withdrawal stays in effect. */
   startFetching(): void {
-    if (this.#standing === 'not-fetched') this.#standing = 'fetching'
+    if (this.#repairState === 'not-fetched') this.#repairState = 'fetching'
   }
 
   /** From now on the corrupt follower reports an empty log, so that its leader keeps it out of the ISR. */
   beginWithdrawal(): void {
-    this.#standing = 'withdrawing'
+    this.#repairState = 'withdrawing'
   }
 
   /** The leader has accepted a fetch that reported the empty log. */
   confirmWithdrawal(): void {
-    if (this.#standing === 'withdrawing') this.#standing = 'withdrawn'
+    if (this.#repairState === 'withdrawing') this.#repairState = 'withdrawn'
   }
 
   /** The controller has removed the withdrawn replica from the ISR and the ELR, and fenced earlier ISR proposals. */
   confirmResignation(): void {
-    if (this.#standing === 'withdrawn') this.#standing = 'resigned'
+    if (this.#repairState === 'withdrawn') this.#repairState = 'resigned'
   }
 
   /** The leader has appended a producer's batch that ends at `endOffset`. */

@@ -12,7 +12,6 @@ import {
   type CheckpointedLog,
   type EpochEnd,
   findUnread,
-  isUnreadable,
   type Log,
   LogCorrupt,
   type LostRange,
@@ -29,6 +28,7 @@ import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import { DiscardedRecords } from './discarded-records.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
+import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
@@ -563,16 +563,6 @@ export class Replica extends ReplicaState {
 /** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
 function withoutAborts(log: Log): SearchedLog {
   return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
-}
-
-/** Runs `read`, and returns null if it fails with corruption or a disk error. */
-function tryRead<T>(read: () => T): T | null {
-  try {
-    return read()
-  } catch (error) {
-    if (isUnreadable(error)) return null
-    throw error
-  }
 }
 
 function localRetention({ tiering, log }: TopicSettings): RetentionLimits {

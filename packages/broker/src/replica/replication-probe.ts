@@ -58,21 +58,3 @@ export interface ReplicationState {
   /** Partitions that this broker leads and that are being reassigned. */
   readonly reassigning: number
 }
-
-const nothing = (): void => {}
-export const SILENT_REPLICATION_PROBE: ReplicationProbe = {
-  replicated: nothing,
-  isrShrunk: nothing,
-  isrExpanded: nothing,
-  isrUpdateFailed: nothing,
-  fetchFailed: nothing,
-  bytesIn: nothing,
-  bytesOut: nothing,
-  truncated: nothing,
-  scrub: { verified: nothing, progressed: nothing },
-  quorum: {
-    peerResponded: nothing,
-    peerSilent: nothing,
-    message: nothing
-  }
-}

@@ -46,7 +46,7 @@ type Request = [name: string, args: readonly unknown[], peerVersion?: number]
 interface PendingCall {
   readonly to: PeerId
   readonly timer: Timer
-  resolve(answer: unknown): void
+  resolve(response: unknown): void
   reject(error: PeerCallFailed): void
 }
 
@@ -56,7 +56,7 @@ export class PeerCalls {
   readonly #options: PeerCallsOptions
   readonly #packr = new Packr(OPTIONS)
   readonly #unpackr = new Unpackr(OPTIONS)
-  readonly #waiting = new Map<number, PendingCall>()
+  readonly #pending = new Map<number, PendingCall>()
   #lastId: number
 
   constructor(options: PeerCallsOptions) {
@@ -75,7 +75,7 @@ export class PeerCalls {
       const timer = this.#options.clock.after(timeoutMs, () => {
         this.#fail(id, `broker ${to} has not responded to ${name} within ${timeoutMs} ms`)
       })
-      this.#waiting.set(id, { to, timer, resolve, reject })
+      this.#pending.set(id, { to, timer, resolve, reject })
     })
   }
 
@@ -96,38 +96,38 @@ export class PeerCalls {
 
   /** Fails the pending calls to a peer whose process has exited. */
   onPeerExited(peer: PeerId): void {
-    for (const [id, { to }] of this.#waiting) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
+    for (const [id, { to }] of this.#pending) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
   }
 
   close(): void {
-    for (const id of this.#waiting.keys()) this.#fail(id, 'this broker is stopping')
+    for (const id of this.#pending.keys()) this.#fail(id, 'this broker is stopping')
   }
 
   async #serve(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
-    let answer: readonly unknown[]
+    let response: readonly unknown[]
     try {
-      answer = ['answer', id, await this.#options.handle(name, args, from, peerVersion)]
+      response = ['answer', id, await this.#options.handle(name, args, from, peerVersion)]
     } catch (error) {
       if (!(error instanceof Error) || error instanceof DiskError || error.name === 'AssertionError') throw error
       const reason = 'errorName' in error ? error.errorName : 'UNKNOWN_SERVER_ERROR'
-      answer = ['error', id, reason, error.message, LATEST_VERSION]
+      response = ['error', id, reason, error.message, LATEST_VERSION]
     }
-    this.#options.send(from, this.#packr.pack(answer))
+    this.#options.send(from, this.#packr.pack(response))
   }
 
   #onResponse(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {
-    const waiting = this.#waiting.get(id)
-    if (waiting?.to !== from) return
-    this.#waiting.delete(id)
-    waiting.timer.cancel()
-    if (kind === 'answer') waiting.resolve(rest[0])
-    else waiting.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
+    const pending = this.#pending.get(id)
+    if (pending?.to !== from) return
+    this.#pending.delete(id)
+    pending.timer.cancel()
+    if (kind === 'answer') pending.resolve(rest[0])
+    else pending.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
   }
 
   #fail(id: number, message: string): void {
-    const waiting = this.#waiting.get(id)
-    this.#waiting.delete(id)
-    waiting?.timer.cancel()
-    waiting?.reject(new PeerCallFailed('unknown', message))
+    const pending = this.#pending.get(id)
+    this.#pending.delete(id)
+    pending?.timer.cancel()
+    pending?.reject(new PeerCallFailed('unknown', message))
   }
 }

@@ -129,10 +129,10 @@ export function struct<const F extends Fields>(fields: F): StructShape<F> {
       const result = { ...objectOf(value) }
       for (const { key, field, wireName } of declared) {
         const from = direction === 'encode' ? key : wireName
-        const given = result[from]
-        const converted = convertField(from, field, given, direction)
+        const original = result[from]
+        const converted = convertField(from, field, original, direction)
         // Most fields are leaves, and a store under a computed key is slow.
-        if (converted === given && wireName === key) continue
+        if (converted === original && wireName === key) continue
         if (wireName !== key) delete result[from]
         if (converted !== undefined) result[direction === 'encode' ? wireName : key] = converted
       }

@@ -173,8 +173,8 @@ function rpc<const Request extends readonly Shape<unknown>[], Response>(
 const IDEMPOTENT = { isIdempotent: true }
 /** A broker without this RPC responds with UNSUPPORTED_VERSION, and the caller reports it as missing. */
 const OPTIONAL = { since: 1 }
-const outcome = { errorCode: number, errorMessage: optional(string) }
-const refusal = struct(outcome)
+const errorFields = { errorCode: number, errorMessage: optional(string) }
+const apiError = struct(errorFields)
 const partitionName = { topicId: string, index: number }
 const assignments = nullable(array(ids))
 const newTopic = struct({
@@ -279,16 +279,16 @@ export const RPCS = {
       array(newTopic),
       struct({ validateOnly: boolean, before: optional(struct({ names: strings, partitions: number })) })
     ],
-    array(struct({ ...outcome, topic: optional(topic) }))
+    array(struct({ ...errorFields, topic: optional(topic) }))
   ),
   ensureTopics: rpc('ensureTopics', [strings], map(number)),
-  deleteTopic: rpc('deleteTopic', [string], refusal),
+  deleteTopic: rpc('deleteTopic', [string], apiError),
   createPartitions: rpc(
     'createPartitions',
     [struct({ name: string, partitionCount: number, assignments, validateOnly: boolean })],
-    refusal
+    apiError
   ),
-  alterAllConfigs: rpc('alterAllConfigs', [array(alteration)], array(refusal)),
+  alterAllConfigs: rpc('alterAllConfigs', [array(alteration)], array(apiError)),
   allocateProducerIds: rpc('allocateProducerIds', [], struct({ first: number, count: number }), IDEMPOTENT),
   assignDirectories: rpc(
     'assignDirectories',
@@ -302,7 +302,7 @@ export const RPCS = {
     ignored,
     IDEMPOTENT
   ),
-  unregister: rpc('unregister', [number], refusal),
+  unregister: rpc('unregister', [number], apiError),
   changeBrokerState: rpc(
     'changeBroker',
     [struct({ ...brokerState, brokerEpoch: optional(number) })],
@@ -313,12 +313,12 @@ export const RPCS = {
   alterPartition: rpc('alterInSync', [array(isrProposal)], strings),
   electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),
   reassign: rpc('reassign', [array(struct({ ...partitionName, replicas: nullable(ids) }))], strings),
-  raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], refusal, {
+  raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], apiError, {
     ...IDEMPOTENT,
     since: 1
   }),
   describeQuorum: rpc('describeQuorum', [], quorum, IDEMPOTENT),
-  changeVoter: rpc('changeVoter', [struct({ ...member, kind: string })], refusal),
+  changeVoter: rpc('changeVoter', [struct({ ...member, kind: string })], apiError),
   join: rpc('join', [string, string], ignored),
   catchUp: rpc('catchUp', [], number, IDEMPOTENT),
   commitIfUnchanged: rpc('commitIfUnchanged', [string, number, array(metadataRecord)], boolean),

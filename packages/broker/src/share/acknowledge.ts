@@ -45,7 +45,7 @@ export function validateAcknowledgements(
   return null
 }
 
-/** The batches must have passed `malformed`. */
+/** The batches must have passed `validateAcknowledgements`. */
 export function acknowledge(
   delivery: DeliveryState,
   memberHash: number,

@@ -5,10 +5,9 @@ import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
-import type { DeliveryState } from './delivery-state.ts'
+import type { DispatcherOptions } from './dispatcher.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
-import type { ShareLogReader } from './share-log-reader.ts'
-import type { SharePartitionName, SharePartitionProbe } from './share-probe.ts'
+import type { SharePartitionName } from './share-probe.ts'
 
 const LETTERS_MAX = 500
 const LETTER_BYTES_MAX = 1024 * 1024
@@ -20,13 +19,10 @@ interface Letters {
   readonly unreadable: Error | null
 }
 
-export interface DeadLetterRelayOptions {
+export interface DeadLetterRelayOptions extends DispatcherOptions {
   readonly name: SharePartitionName
-  readonly delivery: DeliveryState
-  readonly log: ShareLogReader
   readonly sink: DeadLetterSink
   readonly clock: Clock
-  readonly probe: SharePartitionProbe
   /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
   /** Called after each round, which may have finished records. */

@@ -1,4 +1,5 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
+
 import { skippedMs } from '@streambus/base'
 import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import {
@@ -9,12 +10,10 @@ import {
   type RecordView
 } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { DeliveryState } from './delivery-state.ts'
+import type { DeliveryState, DeliveryStateOptions } from './delivery-state.ts'
 import { fingerprint, type InFlightRecord } from './in-flight-record.ts'
 import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
-import type { SharePartitionProbe } from './share-probe.ts'
 
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
 const WORK_BYTES_MAX = 4 * 1024 * 1024
@@ -41,12 +40,10 @@ export interface Acquisition extends AcquiredRecords {
   readonly isLastAttempt: boolean
 }
 
-export interface DispatcherOptions {
+export interface DispatcherOptions extends DeliveryStateOptions {
   readonly delivery: DeliveryState
   readonly log: ShareLogReader
   readonly replica: Replica
-  readonly settings: () => ShareGroupSettings
-  readonly probe: SharePartitionProbe
 }
 
 /** Methods throw log read errors (see `isUnreadable`), in which case no record was acquired. */
@@ -150,7 +147,7 @@ export class Dispatcher {
     const available = Math.min(share, delivery.availableCount)
     const acquired = new AcquiredRecordsBuilder()
     let countMax = available
-    let isAlone = false
+    let hasLastAttempt = false
     for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
       const isLastAttempt = record.deliveryCount > 0 && record.deliveryCount + 1 >= deliveryCountLimit
       const allowed = Math.min(countMax, isLastAttempt ? 1 : batchSizeFor(record, available, deliveryCountLimit))
@@ -166,9 +163,9 @@ export class Dispatcher {
       delivery.acquireNext(memberHash)
       acquired.add(record, location)
       countMax = allowed
-      isAlone = isLastAttempt
+      hasLastAttempt = isLastAttempt
     }
-    return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: isAlone }
+    return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: hasLastAttempt }
   }
 
   /** If records are already acquired, a read error is deferred to the next request. */

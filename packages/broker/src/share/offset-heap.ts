@@ -18,7 +18,7 @@ export class OffsetHeap {
     return this.#offsets.reduce((lowest, offset) => Math.min(lowest, offset), Number.POSITIVE_INFINITY)
   }
 
-  /** The offsets in the first `count` places, which include the first by priority. */
+  /** The offsets in the first `count` positions, which include the first by priority. */
   top(count: number): number[] {
     return this.#offsets.slice(0, count)
   }

@@ -99,13 +99,10 @@ export class SharePartition {
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
     this.#usedMs = clock.monotonicMs()
-    this.#dispatcher = new Dispatcher({ delivery, log, replica, settings, probe })
+    const context = { name, delivery, log, replica, clock, prng, settings, probe }
+    this.#dispatcher = new Dispatcher(context)
     this.#relay = new DeadLetterRelay({
-      name,
-      delivery,
-      log,
-      clock,
-      probe,
+      ...context,
       sink: options.deadLetters,
       commit: async () => (await this.commit()) === null,
       onRelayed: () => this.catchUp()

@@ -30,8 +30,8 @@ test('the preferred replica is elected after two consecutive checks in the ISR, 
   const balance = new LeaderBalance({
     image,
     cluster,
-    isEnabled: () => isEnabled,
-    intervalMs: () => 1_000,
+    isRebalanceEnabled: () => isEnabled,
+    rebalanceIntervalMs: () => 1_000,
     clientBackoffMs
   })
   const leaderAfter = async (nowMs: number) => {
@@ -63,7 +63,7 @@ test('an internal topic grows to the default replication factor, and keeps a rep
   const growth = new ReplicaGrowth({
     image,
     cluster,
-    wanted: () =>
+    internalTopics: () =>
       new Map([
         ['t', wanted],
         ['none', 3]
@@ -90,7 +90,7 @@ test('an internal topic grows to the default replication factor, and keeps a rep
 
 test('an internal topic that an operator has shrunk stays so until another broker joins', async () => {
   const { image, cluster, topic, catchUp } = await open(1)
-  const growth = new ReplicaGrowth({ image, cluster, wanted: () => new Map([['t', 2]]) })
+  const growth = new ReplicaGrowth({ image, cluster, internalTopics: () => new Map([['t', 2]]) })
   const replicas = async () => {
     await growth.tick()
     return topic().partitions[0]?.replicas.length

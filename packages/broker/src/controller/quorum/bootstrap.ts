@@ -25,9 +25,9 @@ export function encodeBallot({ seeds, vote }: Ballot): string {
 }
 
 /** Returns null if the handshake response is not a ballot. */
-export function decodeBallot(greeting: string): Ballot | null {
+export function decodeBallot(response: string): Ballot | null {
   try {
-    const { seeds, vote } = JSON.parse(greeting) as Record<string, unknown>
+    const { seeds, vote } = JSON.parse(response) as Record<string, unknown>
     const isList = Array.isArray(seeds) && seeds.every(seed => typeof seed === 'string')
     return isList && (vote === null || typeof vote === 'string') ? { seeds, vote } : null
   } catch {
@@ -67,8 +67,8 @@ export function tally(survey: Survey, own: { readonly id: string; readonly seeds
   const responses: (readonly [string, HandshakeResponse])[] = []
   for (const [address, response] of survey) {
     if (response instanceof Error) {
-      const why = (response.cause as Error | undefined)?.message ?? response.message
-      return { vote: null, obstacle: `${address} does not respond (${why}), and may belong to a cluster already` }
+      const reason = (response.cause as Error | undefined)?.message ?? response.message
+      return { vote: null, obstacle: `${address} does not respond (${reason}), and may belong to a cluster already` }
     }
     if (response.cluster !== '') return { vote: null, obstacle: `no seed has joined the cluster of ${address} yet` }
     responses.push([address, response])

@@ -1,11 +1,12 @@
 // Turns a copy of a broker's data into a separate cluster, so that it is never mistaken for the original broker.
+
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
-import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
+import { type MetaProperties, raftIdentity, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
 import { enablesTiering, type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
 
 export { withOrigin } from './restored-remote-logs.ts'
@@ -82,14 +83,14 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   })
   const directoryId = ids.get(home.properties.directoryId) as string
   const own = { ...home.properties, clusterId, directoryId }
-  const place = `${home.path}/${METADATA_DIRECTORY}`
-  await write(options, { directory: `${place}.new`, own, records, last })
+  const metadataPath = `${home.path}/${METADATA_DIRECTORY}`
+  await write(options, `${metadataPath}.new`, { own, records, last })
   for (const { path, properties } of found) {
     const id = ids.get(properties.directoryId) as string
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: id })
   }
-  disk.removeDirectory(place)
-  disk.rename(`${place}.new`, place)
+  disk.removeDirectory(metadataPath)
+  disk.rename(`${metadataPath}.new`, metadataPath)
   disk.syncDirectory(home.path)
   return { clusterId, others: [...others].toSorted((a, b) => a - b), missing, missingId }
 }
@@ -104,10 +105,7 @@ interface Position {
   readonly term: number
 }
 
-function findDirectories({ disk, directories }: CopiedMetadataOptions): {
-  found: CopiedDirectory[]
-  home: CopiedDirectory | undefined
-} {
+function findDirectories({ disk, directories }: CopiedMetadataOptions) {
   const found = directories.flatMap(path => {
     const properties = readMetaProperties(disk, path)
     return properties === null ? [] : [{ path, properties }]
@@ -116,9 +114,8 @@ function findDirectories({ disk, directories }: CopiedMetadataOptions): {
 }
 
 async function read(options: CopiedMetadataOptions, { path, properties }: CopiedDirectory) {
-  const { nodeId, clusterId, directoryId } = properties
   const directory = `${path}/${METADATA_DIRECTORY}`
-  const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
+  const identity = raftIdentity(properties)
   const { storage, stored, pieces } = await DiskStorage.open({
     ...options,
     directory,
@@ -130,7 +127,7 @@ async function read(options: CopiedMetadataOptions, { path, properties }: Copied
   if (stored.recoverTo !== null) throw new Error(`${directory} lacks entries that only other brokers have`)
   const codec = new RecordCodec()
   const state = new MetadataState()
-  state.restore(pieces.flatMap(piece => codec.decodeAll(piece)))
+  state.restore(pieces.flatMap(chunk => codec.decodeAll(chunk)))
   for (const entry of stored.entries) if (entry.kind === 'command') state.applyAll(codec.decodeAll(entry.command))
   return { state, members: membersOf(stored), last: lastOf(stored) }
 }
@@ -149,26 +146,20 @@ function lastOf({ entries, snapshot, vote }: OpenedStorage['stored']): Position 
 /** Writes the log of a new cluster up to its first leader entry, which commits the entries before it. */
 async function write(
   { disk, clock }: CopiedMetadataOptions,
-  of: {
-    readonly directory: string
-    readonly own: MetaProperties
-    readonly records: readonly MetadataRecord[]
-    readonly last: Position
-  }
+  directory: string,
+  { own, records, last }: { own: MetaProperties; records: readonly MetadataRecord[]; last: Position }
 ): Promise<void> {
-  const { directory, own, records, last } = of
   const codec = new RecordCodec()
-  const commands = Array.from(chunksOf(records), piece => codec.encodeAll(piece))
-  const id = `${own.nodeId}-${own.directoryId}`
+  const commands = Array.from(chunksOf(records), chunk => codec.encodeAll(chunk))
   const at = { index: last.index + 1, term: last.term + 1 }
   const founding = () => ({ commands, at })
-  const identity = { cluster: own.clusterId, id }
+  const identity = raftIdentity(own)
   const { storage, stored } = await DiskStorage.open({ disk, clock, directory, identity, founding, onFatal })
   const index = (stored.entries.at(-1)?.index ?? last.index) + 1
   const term = stored.vote.term + 1
   await new Promise<void>(resolve => {
     const entries = [{ kind: 'leader', index, term }] as const
-    storage.write({ sequence: 0, vote: { term, vote: id }, restart: null, entries }, resolve)
+    storage.write({ sequence: 0, vote: { term, vote: identity.id }, restart: null, entries }, resolve)
   })
   await storage.close()
 }
@@ -183,10 +174,10 @@ function withNewDirectoryIds(
 /** Makes this broker the partition's only replica. Later records of the other replicas are not in the copy. */
 function asSoleReplica(
   partition: PartitionImage,
-  of: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
+  copy: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
 ): PartitionImage {
   const { index, leaderEpoch, partitionEpoch, replicas, directories, uncleanEpoch } = partition
-  const { nodeId, ids, missingId } = of
+  const { nodeId, ids, missingId } = copy
   const at = replicas.indexOf(nodeId)
   const directory = at === -1 ? missingId : (directories?.[at] ?? '')
   return {

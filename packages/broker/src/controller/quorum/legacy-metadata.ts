@@ -1,6 +1,5 @@
 // Reads the metadata of data format 1, a plain log without snapshots, in order to migrate it.
 
-import type { Clock, Disk, DiskError } from '@streambus/base'
 import {
   computeCrc,
   forEachRecord,
@@ -10,7 +9,7 @@ import {
   readLeaderEpoch,
   walkBatches
 } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, LogCorrupt, type LogOptions } from '@streambus/storage-log'
 import { MetadataState } from '../../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 
@@ -24,13 +23,10 @@ const CONFIG: LogConfig = {
 }
 
 /** The log's directory and checkpoints. */
-export interface LegacyMetadataLocation {
-  readonly directory: string
-  readonly cleanStart: boolean
-  readonly recoveryPoint?: number
-  readonly logStartOffset?: number
-  readonly lowerRecoveryPoint: (offset: number) => void
-}
+export type LegacyMetadataLocation = Pick<
+  LogOptions,
+  'directory' | 'cleanStart' | 'recoveryPoint' | 'logStartOffset' | 'lowerRecoveryPoint'
+>
 
 export interface LegacyMetadata {
   /** The records of the complete state. */
@@ -42,24 +38,19 @@ export interface LegacyMetadata {
 
 /** Changes nothing except truncating a torn tail. Throws LogCorrupt with a remedy, or DiskError. */
 export function readLegacyMetadata(
-  place: LegacyMetadataLocation,
-  options: {
-    readonly disk: Disk
-    readonly clock: Clock
-    readonly probe: LogProbe
-    readonly onFatal: (error: DiskError) => void
-  }
+  location: LegacyMetadataLocation,
+  options: Pick<LogOptions, 'disk' | 'clock' | 'probe' | 'onFatal'>
 ): LegacyMetadata {
   let log: Log | null = null
   try {
-    log = Log.open({ ...options, ...place, config: CONFIG })
+    log = Log.open({ ...options, ...location, config: CONFIG })
     const state = new MetadataState()
     const codec = new RecordCodec()
     replayMetadata(log, value => state.apply(codec.decode(value)))
     const [index, term] = [Math.max(1, log.logEndOffset), Math.max(1, log.latestEpoch + 1)]
     return { records: state.records(), index, term }
   } catch (error) {
-    throw withRemedy(place.directory, error)
+    throw withRemedy(location.directory, error)
   } finally {
     log?.closeUnclean()
   }
@@ -90,10 +81,10 @@ function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
 export function withRemedy(directory: string, error: unknown): unknown {
   if (!(error instanceof LogCorrupt) || !error.path.startsWith(`${directory}/`)) return error
   const { path, position, reason, quarantined } = error
-  const kept = quarantined === null ? '' : `, without the file ${quarantined}`
+  const exception = quarantined === null ? '' : `, without the file ${quarantined}`
   const way =
     'The broker does not start without knowing all of its topics, and nothing was deleted. ' +
-    `Restore ${directory} from a copy of this log directory${kept}. If there is none, start on an empty log ` +
+    `Restore ${directory} from a copy of this log directory${exception}. If there is none, start on an empty log ` +
     'directory: the records of the partitions stay here, and `streambus dump-log` reads them. If other brokers have ' +
     'the metadata, name them in cluster.join instead'
   return new LogCorrupt({ path, position, reason, quarantined, way })

@@ -1,6 +1,8 @@
 // Lets one broker continue alone when all other voters are permanently lost.
-import { type Disk, readWhole, replaceWhole } from '@streambus/base'
+
+import { type Disk, replaceWhole } from '@streambus/base'
 import type { DiskStorage, Membership, NodeId, OpenedStorage } from '@streambus/raft/embedded'
+import { readText } from './meta-properties.ts'
 
 /** The directory ids of the removed voters, one per line, so that they stay rejected without the setting. */
 const FILE = 'lost-voters'
@@ -28,8 +30,7 @@ function directoryIdOf(id: NodeId): string {
 
 /** The directory ids of the voters that this broker has removed as lost. Throws DiskError. */
 export function removedVoters(disk: Disk, directory: string): readonly string[] {
-  const path = `${directory}/${FILE}`
-  return disk.exists(path) ? readWhole(disk, path).toString().split('\n') : []
+  return readText(disk, `${directory}/${FILE}`)?.split('\n') ?? []
 }
 
 /**

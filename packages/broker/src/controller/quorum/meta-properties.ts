@@ -100,7 +100,8 @@ export function writeMetaProperties(disk: Disk, directory: string, properties: M
   if (disk.exists(`${directory}/${META_PROPERTIES_COPY}`)) saveCopy(disk, directory, properties)
 }
 
-function readText(disk: Disk, path: string): string | null {
+/** Returns null if the file does not exist. */
+export function readText(disk: Disk, path: string): string | null {
   return disk.exists(path) ? readWhole(disk, path).toString('utf8') : null
 }
 
@@ -170,9 +171,9 @@ function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaPrope
 export function setJournalFlag(disk: Disk, directory: string, exists: boolean): boolean {
   const path = `${directory}/${FILE}`
   const text = readWhole(disk, path).toString('utf8')
-  const noted = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)
-  if (noted !== text) replaceWhole(disk, path, Buffer.from(noted))
-  return noted !== text
+  const updated = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)
+  if (updated !== text) replaceWhole(disk, path, Buffer.from(updated))
+  return updated !== text
 }
 
 /**
@@ -250,4 +251,9 @@ function checkUniqueDirectoryIds(
     }
     byId.set(properties.directoryId, directory)
   }
+}
+
+/** The Raft identity of the quorum member whose metadata log is in this directory. */
+export function raftIdentity(properties: MetaProperties): { cluster: string; id: string } {
+  return { cluster: properties.clusterId, id: `${properties.nodeId}-${properties.directoryId}` }
 }

@@ -9,6 +9,7 @@ import {
   hasMetaProperties,
   META_PROPERTIES_COPY,
   type MetaProperties,
+  raftIdentity,
   readMetaProperties,
   writeMetaProperties
 } from './meta-properties.ts'
@@ -98,7 +99,7 @@ function isUsed(directory: LogDirectory): boolean {
 
 function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[]): MetadataLocation {
   const former = `${directory.path}/${LEGACY_DIRECTORY}`
-  const place = {
+  const legacy = {
     directory: former,
     cleanStart: directory.cleanStart,
     ...directory.checkpointOf(METADATA_DIRECTORY, 0),
@@ -107,7 +108,7 @@ function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirect
   return {
     directory: `${directory.path}/${METADATA_DIRECTORY}`,
     logDirectory: directory.path,
-    former: disk.exists(former) ? place : null,
+    former: disk.exists(former) ? legacy : null,
     removeLegacy() {
       if (!disk.exists(former)) return
       disk.removeDirectory(former)
@@ -124,8 +125,8 @@ function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirect
     throwIfJoining() {
       const { joins } = readMetaProperties(disk, directory.path) ?? {}
       if (joins === undefined) return
-      const awaited = `this broker was about to join the cluster at ${joins}, which has not admitted it yet`
-      throw new Error(`${awaited}: start it again with cluster.join=${joins}, or on an empty log.dirs`)
+      const problem = `this broker was about to join the cluster at ${joins}, which has not admitted it yet`
+      throw new Error(`${problem}: start it again with cluster.join=${joins}, or on an empty log.dirs`)
     }
   }
 }
@@ -150,19 +151,15 @@ export async function repairLostVote(options: MetadataRepairOptions): Promise<Me
   const { directory, logDirectory } = home
   const before = readMetaProperties(disk, logDirectory) as MetaProperties
   if (home.former !== null) return before
-  const status = await voteStatus({ ...options, directory, identity: identityOf(before) })
+  const status = await voteStatus({ ...options, directory, identity: raftIdentity(before) })
   if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
   const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
   // With this order of writes, the start after a crash in between detects the lost vote again.
   writeMetaProperties(disk, logDirectory, after)
-  becomeNewMember({ disk, directory, identity: identityOf(after) })
+  becomeNewMember({ disk, directory, identity: raftIdentity(after) })
   onDamage(
     `${directory} has lost its vote or its log. This broker keeps its partitions and rejoins the metadata quorum as a ` +
       `new member: the directory.id of ${logDirectory} changes from ${before.directoryId} to ${after.directoryId}`
   )
   return after
-}
-
-function identityOf({ clusterId, nodeId, directoryId }: MetaProperties): LostVoteOptions['identity'] {
-  return { cluster: clusterId, id: `${nodeId}-${directoryId}` }
 }

@@ -23,6 +23,7 @@ import { chunksOf, type MetadataRecord, NewerMetadata, RecordCodec } from '../..
 import type { PeerId } from '../../rpc/peer-calls.ts'
 import { readLegacyMetadata, withRemedy } from './legacy-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
+import { raftIdentity } from './meta-properties.ts'
 import type { MetadataLocation } from './metadata-location.ts'
 import {
   type LeaderChangeListener,
@@ -169,7 +170,7 @@ export class MetadataQuorum implements MetadataStream {
     })
     this.#load(opened.stored.snapshot.index, opened.pieces, follower)
     const watch = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
-    const sent = new SentSnapshots(this.#options.clock, (...of) => quorumProbe?.snapshot('send', ...of))
+    const sent = new SentSnapshots(this.#options.clock, (...args) => quorumProbe?.snapshot('send', ...args))
     const driver = new Driver<void>({
       id: opened.identity.id,
       stored,
@@ -186,8 +187,8 @@ export class MetadataQuorum implements MetadataStream {
         started.resolve()
       },
       onDeposed: () => decider.onDeposed(),
-      onStanding: standing => watch?.onStateChange(standing),
-      onPieceSent: (to, piece) => sent.onChunkSent(to, piece),
+      onStanding: state => watch?.onStateChange(state),
+      onPieceSent: (to, chunk) => sent.onChunkSent(to, chunk),
       ...(network !== null && {
         // One write for all messages of a packet.
         defer: microtask,
@@ -198,8 +199,8 @@ export class MetadataQuorum implements MetadataStream {
     if (network === null) this.#throwIfHasPeers()
     network?.attach(driver)
     if (network !== null) this.#tick(watch)
-    const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
-    if (network === null || leadsAlone) await started.promise
+    const isSoleLeader = isSoleMember(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
+    if (network === null || isSoleLeader) await started.promise
     isStarted = true
     // Until now the old log was the only copy.
     home.removeLegacy()
@@ -322,8 +323,8 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   async #open(): Promise<OpenedStorage> {
-    const { home, nodeId, clusterId, directoryId, quorumProbe, isJoining = false } = this.#options
-    const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
+    const { home, quorumProbe, isJoining = false } = this.#options
+    const identity = raftIdentity(this.#options)
     try {
       const onFatal = (error: Error): void => this.#fatal(error)
       const snapshotProbe: SnapshotProbe = {
@@ -408,19 +409,19 @@ export class MetadataQuorum implements MetadataStream {
 
   /** Encodes lazily, so that other work can run between the chunks. */
   *#encodeChunks(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
-    for (const piece of chunksOf(records)) yield this.#codec.encodeAll(piece)
+    for (const chunk of chunksOf(records)) yield this.#codec.encodeAll(chunk)
   }
 
   #load(index: number, pieces: readonly Uint8Array[], follower: MetadataFollower): void {
     const { clock, quorumProbe } = this.#options
     const beganMs = clock.monotonicMs()
-    follower.onSnapshot({ index, records: pieces.flatMap(piece => this.#codec.decodeAll(piece)) })
-    const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0)
+    follower.onSnapshot({ index, records: pieces.flatMap(chunk => this.#codec.decodeAll(chunk)) })
+    const bytes = pieces.reduce((sum, chunk) => sum + chunk.length, 0)
     quorumProbe?.snapshot('load', clock.monotonicMs() - beganMs, bytes)
   }
 }
 
-function isAlone({ voters, learners }: Membership, id: NodeId): boolean {
+function isSoleMember({ voters, learners }: Membership, id: NodeId): boolean {
   return voters.length === 1 && learners.length === 0 && voters[0]?.id === id
 }
 

@@ -89,20 +89,20 @@ export class QuorumAdmin {
     const { voters, learners, leader } = quorum.status
     const isIn = (members: readonly QuorumMember[]): boolean =>
       members.some(each => peerIdOf(each) === peerIdOf(member))
-    const who = `broker ${member.nodeId} (directory ${member.directoryId})`
+    const subject = `broker ${member.nodeId} (directory ${member.directoryId})`
     if (kind === 'add') {
-      if (isIn(voters)) return apiError('DUPLICATE_VOTER', `${who} is already a voter`)
+      if (isIn(voters)) return apiError('DUPLICATE_VOTER', `${subject} is already a voter`)
       const remedy = isIn(learners) ? 'it is promoted when a voter is needed' : 'start it with cluster.join'
-      return apiError('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
+      return apiError('INVALID_REQUEST', `voters are added automatically; ${subject}: ${remedy}`)
     }
-    if (!isIn(voters)) return apiError('VOTER_NOT_FOUND', `${who} is not a voter`)
+    if (!isIn(voters)) return apiError('VOTER_NOT_FOUND', `${subject} is not a voter`)
     const id = peerIdOf(member)
     if (!this.#isAlive(member)) await quorum.changeMembers({ kind: 'remove', id })
     else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== peerIdOf(leader)) {
       await quorum.changeMembers({ kind: 'demote', id })
     } else {
       const remedy = `\`streambus cluster leave ${member.nodeId}\` decommissions it`
-      return apiError('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
+      return apiError('INVALID_REQUEST', `${subject} is live, and no learner can replace it as a voter; ${remedy}`)
     }
     return NO_ERROR
   }

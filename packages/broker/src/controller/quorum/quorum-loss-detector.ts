@@ -40,15 +40,15 @@ export class QuorumLossDetector {
     const { clock, pauses, sessionTimeoutMs, lastContactMs, mayHaveOthers, onQuorumLost } = this.#options
     const nowMs = clock.monotonicMs()
     this.#lastContactMs = Math.max(this.#lastContactMs, lastContactMs() ?? 0, pauses.sinceMs)
-    const silentMs = nowMs - this.#lastContactMs
-    if (silentMs <= sessionTimeoutMs() || !mayHaveOthers()) {
+    const sinceContactMs = nowMs - this.#lastContactMs
+    if (sinceContactMs <= sessionTimeoutMs() || !mayHaveOthers()) {
       this.#nextMs = sessionTimeoutMs()
       this.#isLost = false
       return
     }
     // Clients are disconnected only after the other brokers have had time to fail over.
-    if (silentMs < this.#nextMs + FAILOVER_MS) return
-    this.#nextMs = silentMs * 2
+    if (sinceContactMs < this.#nextMs + FAILOVER_MS) return
+    this.#nextMs = sinceContactMs * 2
     this.#isLost = true
     onQuorumLost()
   }

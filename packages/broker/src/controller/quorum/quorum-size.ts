@@ -19,19 +19,20 @@ export interface Members<M> {
 }
 
 /**
- * The voter to demote: a surplus or decommissioned one, never the leader. Null: there is none, or the remaining voters
+ * The voter to demote: an excess or decommissioned one, never the leader. Null: there is none, or the remaining voters
  * would have no live majority.
  */
 export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => boolean): M | null {
   const { voters, isRegistered, isAlive } = members
   const isTooMany = missingVoters(members) < 0
-  const spare = voters.filter(each => !isLeader(each) && (isTooMany || !isRegistered(each)))
+  const candidates = voters.filter(each => !isLeader(each) && (isTooMany || !isRegistered(each)))
   // A voter that is down goes first, because it only counts against the majority.
-  const crowded = spare.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b)).at(-1)
-  const out = spare.findLast(each => !isAlive(each)) ?? spare.findLast(each => !isRegistered(each)) ?? crowded
-  const rest = voters.filter(each => each !== out)
-  const able = rest.filter(each => isLeader(each) || isAlive(each))
-  return out !== undefined && able.length * 2 > rest.length ? out : null
+  const inFullestRack = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b)).at(-1)
+  const demoted =
+    candidates.findLast(each => !isAlive(each)) ?? candidates.findLast(each => !isRegistered(each)) ?? inFullestRack
+  const remaining = voters.filter(each => each !== demoted)
+  const live = remaining.filter(each => isLeader(each) || isAlive(each))
+  return demoted !== undefined && live.length * 2 > remaining.length ? demoted : null
 }
 
 /**
@@ -62,8 +63,8 @@ function votersInRack<M>({ voters, isRegistered, rackOf }: Members<M>, member: M
 function missingVoters<M>({ voters, learners, isRegistered, rackOf }: Members<M>): number {
   const all = [...voters, ...learners].filter(isRegistered)
   const racks = [...Map.groupBy(all, each => rackOf(each) ?? Symbol()).values()]
-  const wanted = wantedVoterCount(all.length)
+  const target = wantedVoterCount(all.length)
   // Three voters in three racks survive the loss of a rack; five do only if no rack has more than two.
   const spreadCount = racks.reduce((sum, { length }) => sum + Math.min(length, 2), 0)
-  return (racks.length >= 3 && spreadCount < wanted ? 3 : wanted) - voters.filter(isRegistered).length
+  return (racks.length >= 3 && spreadCount < target ? 3 : target) - voters.filter(isRegistered).length
 }

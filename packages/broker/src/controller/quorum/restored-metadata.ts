@@ -78,27 +78,27 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const brokerEpoch = state.lastBrokerEpoch + 1
   const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
   const placed = new Map<string, readonly number[]>()
-  const keptResources = ['', SEEDED_USERS_RESOURCE, ...brokerIds.map(String)]
+  const retainedResources = ['', SEEDED_USERS_RESOURCE, ...brokerIds.map(String)]
   const droppedSettings = new Set<string>()
   let reducedCount = 0
   const all = state.records()
   const switches = new Set(origin === undefined ? all.filter(enablesTiering) : [])
-  const kept = all.flatMap((record): MetadataRecord[] => {
+  const retained = all.flatMap((record): MetadataRecord[] => {
     const { type } = record
     if (REPLACED.includes(type) || switches.has(record)) return []
     if (type === 'scram-user' && record.user === droppedUser) return []
-    if (type === 'config' && record.resource === 'broker' && !keptResources.includes(record.name)) {
+    if (type === 'config' && record.resource === 'broker' && !retainedResources.includes(record.name)) {
       droppedSettings.add(record.name)
       return []
     }
     if (type !== 'partition') return [record]
-    const had = originalReplicas(record)
-    const replicationFactor = Math.min(had.length, brokerIds.length)
-    const [replicas = had] =
-      isSame && had.every(id => brokerIds.includes(id))
+    const original = originalReplicas(record)
+    const replicationFactor = Math.min(original.length, brokerIds.length)
+    const [replicas = original] =
+      isSame && original.every(id => brokerIds.includes(id))
         ? []
         : placeReplicas({ brokers, start: placed.size, count: 1, replicationFactor })
-    if (replicas.length < had.length) reducedCount++
+    if (replicas.length < original.length) reducedCount++
     placed.set(`${record.topicId}/${record.index}`, replicas)
     const directories = replicas.map(directoryIdOf)
     return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1), directories }]
@@ -106,8 +106,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
     { type: 'cluster', clusterId },
-    ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isAlone: brokerIds.length === 1 })),
-    ...kept,
+    ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isSoleBroker: brokerIds.length === 1 })),
+    ...retained,
     ...remoteRecordsOf(remoteLogs),
     { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
   ]
@@ -125,7 +125,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
       each.type === 'config' && each.resource === 'topic' ? each.name : []
     ),
     users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
-    hasAcls: kept.some(({ type }) => type === 'acl'),
+    hasAcls: retained.some(({ type }) => type === 'acl'),
     replicasOf: (topicId, index) => placed.get(`${topicId}/${index}`) ?? []
   }
 }
@@ -134,22 +134,24 @@ export function planRestore(request: RestoreRequest): RestorePlan {
  * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
  * no unclean epoch, because all replicas are equal and continue the remote log.
  */
-function restored(was: PartitionImage, replicas: readonly number[], isAlone: boolean): PartitionImage {
-  const roles = isAlone ? { leader: replicas[0] as number, isr: replicas } : { leader: -1, isr: [], eligible: replicas }
-  const epochs = { leaderEpoch: was.leaderEpoch + 1, partitionEpoch: was.partitionEpoch + 1 }
-  return { index: was.index, replicas, ...epochs, ...roles }
+function restored(original: PartitionImage, replicas: readonly number[], isSoleBroker: boolean): PartitionImage {
+  const roles = isSoleBroker
+    ? { leader: replicas[0] as number, isr: replicas }
+    : { leader: -1, isr: [], eligible: replicas }
+  const epochs = { leaderEpoch: original.leaderEpoch + 1, partitionEpoch: original.partitionEpoch + 1 }
+  return { index: original.index, replicas, ...epochs, ...roles }
 }
 
 /** Each broker registers its address when it starts, and is fenced until then. */
 function brokerRecords(
   nodeId: number,
-  of: { readonly brokerEpoch: number; readonly state: MetadataState; readonly isAlone: boolean }
+  cluster: { readonly brokerEpoch: number; readonly state: MetadataState; readonly isSoleBroker: boolean }
 ): MetadataRecord[] {
-  const { protocolVersion } = of.state
+  const { protocolVersion } = cluster.state
   const version = protocolVersion > 0 && { maxVersion: protocolVersion }
   const unknown = { host: '', port: 0, rack: null }
-  const broker = { type: 'broker', nodeId, ...unknown, epoch: of.brokerEpoch, isClean: true, ...version } as const
-  return of.isAlone ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
+  const broker = { type: 'broker', nodeId, ...unknown, epoch: cluster.brokerEpoch, isClean: true, ...version } as const
+  return cluster.isSoleBroker ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
 }
 
 /** Derives a UUID from `parts`. Like those of randomUuid, it never starts with "-". */
@@ -181,9 +183,9 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
   const identity = { cluster: clusterId, id: `${nodeId}-${ids[0]}` }
   const written = Promise.withResolvers<void>()
   const { storage } = await DiskStorage.open({ disk, clock, directory, identity, onFatal: written.reject })
-  const founderId = `${founder.nodeId}-${founder.directoryId}`
-  const vote = { term: 1, vote: founderId }
-  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, founderId) }, written.resolve)
+  const voterId = `${founder.nodeId}-${founder.directoryId}`
+  const vote = { term: 1, vote: voterId }
+  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, voterId) }, written.resolve)
   await written.promise
   await storage.close()
   disk.rename(directory, `${home}/${METADATA_DIRECTORY}`)
@@ -191,11 +193,11 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
 }
 
 /** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */
-function entriesOf({ records }: RestorePlan, founderId: string): OpenedStorage['stored']['entries'] {
+function entriesOf({ records }: RestorePlan, voterId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
-  const membership = { voters: [{ id: founderId, address: '' }], learners: [] }
-  const commands = Array.from(chunksOf(records), (piece, at) => {
-    return { kind: 'command', command: codec.encodeAll(piece), index: at + 2, term: 0 } as const
+  const membership = { voters: [{ id: voterId, address: '' }], learners: [] }
+  const commands = Array.from(chunksOf(records), (chunk, at) => {
+    return { kind: 'command', command: codec.encodeAll(chunk), index: at + 2, term: 0 } as const
   })
   return [
     { kind: 'membership', membership, index: 1, term: 0 },

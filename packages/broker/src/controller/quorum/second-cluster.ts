@@ -1,6 +1,8 @@
 // Keeps a broker from starting once it is known to form a second cluster beside the one that it belonged to.
+
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { readText } from './meta-properties.ts'
 
 /** The marker file is in the metadata directory, so it goes away with the metadata that it rejects. */
 const MARKER = `${METADATA_DIRECTORY}/second-cluster`
@@ -37,9 +39,8 @@ export function recordClusterCreation(disk: Disk, logDirectory: string, nowMs: n
  * it, or the file is unreadable.
  */
 export function clusterCreatedMs(disk: Disk, logDirectory: string): number | null {
-  const path = `${logDirectory}/${CREATED_FILE}`
   try {
-    const text = disk.exists(path) ? readWhole(disk, path).toString() : ''
+    const text = readText(disk, `${logDirectory}/${CREATED_FILE}`) ?? ''
     return /^\d+$/.test(text) ? Number(text) : null
   } catch (error) {
     if (error instanceof DiskError) return null

@@ -21,11 +21,9 @@ export interface GroupDescription {
   readonly members: readonly MemberDescription[]
 }
 
-export interface MemberDescription {
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly clientId: string
-  readonly clientHost: string
+type MemberClient = Pick<ConsumerMember, 'memberId' | 'instanceId' | 'clientId' | 'clientHost'>
+
+export interface MemberDescription extends MemberClient {
   readonly metadata: Buffer
   readonly assignment: Buffer
   /** A consumer's assigned partitions by topic; null for other protocol types. */
@@ -43,10 +41,7 @@ export function describeClassic(group: ClassicGroup): GroupDescription {
     protocol: isStable ? (group.protocol ?? '') : '',
     generation: group.generation,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
+      ...clientOf(member),
       metadata: isStable ? member.metadataFor(group.protocol) : EMPTY,
       assignment: member.assignment,
       owned: group.protocolTypeName === 'consumer' ? assignedPartitions(member.assignment) : null
@@ -64,15 +59,10 @@ export interface ConsumerDescription {
   readonly members: readonly ConsumerMemberDescription[]
 }
 
-export interface ConsumerMemberDescription {
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly rackId: string | null
+export interface ConsumerMemberDescription
+  extends MemberClient,
+    Pick<ConsumerMember, 'rackId' | 'subscribedTopics' | 'subscribedRegex'> {
   readonly epoch: number
-  readonly clientId: string
-  readonly clientHost: string
-  readonly subscribedTopics: readonly string[]
-  readonly subscribedRegex: string
   readonly assigned: readonly NamedAssignment[]
   readonly target: readonly NamedAssignment[]
   /** The member uses the classic protocol. */
@@ -101,15 +91,12 @@ export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): Con
     assignmentEpoch: group.assignmentEpoch,
     assignor: group.protocolName,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
+      ...clientOf(member),
       rackId: member.rackId,
       epoch: member.memberEpoch,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
       subscribedTopics: member.subscribedTopics,
       subscribedRegex: member.subscribedRegex,
-      assigned: namedAssignment(heldBy(member), topics),
+      assigned: namedAssignment(ownedBy(member), topics),
       target: namedAssignment(group.targetOf(member.memberId), topics),
       isClassic: member.classic !== null
     }))
@@ -127,18 +114,19 @@ export function describeGroup(group: ClassicGroup | ConsumerGroup, topics: Group
     protocol: group.protocolName,
     generation: group.epoch,
     members: [...group.members.values()].map(member => ({
-      memberId: member.memberId,
-      instanceId: member.instanceId,
-      clientId: member.clientId,
-      clientHost: member.clientHost,
+      ...clientOf(member),
       metadata: EMPTY,
       assignment: EMPTY,
-      owned: new Map(byTopicName(heldBy(member), topics).map(({ topic, partitions }) => [topic, partitions]))
+      owned: new Map(byTopicName(ownedBy(member), topics).map(({ topic, partitions }) => [topic, partitions]))
     }))
   }
 }
 
 /** A member still consumes the partitions that are pending revocation. */
-function heldBy({ assigned, pendingRevocation }: ConsumerMember): TopicPartitions {
+function ownedBy({ assigned, pendingRevocation }: ConsumerMember): TopicPartitions {
   return union(assigned, pendingRevocation)
+}
+
+function clientOf({ memberId, instanceId, clientId, clientHost }: MemberClient): MemberClient {
+  return { memberId, instanceId, clientId, clientHost }
 }

@@ -1,10 +1,8 @@
 // Regularly deletes offsets that have expired and groups that are no longer used.
 
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { ShardTimers } from '../runtime/shard.ts'
 import type { Group, GroupResult } from './group.ts'
-import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings } from './group-settings.ts'
+import type { GroupContext } from './group-context.ts'
 import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
@@ -17,27 +15,24 @@ const SCANNED_PER_TURN_MAX = 2_000
 const EMPTY_GROUP_RETENTION_MS = 600_000
 const EXPIRY = 'expiry'
 
-export interface ExpiryOptions<G extends Group> {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly probe: GroupProbe
+export interface ExpiryOptions extends GroupContext {
   readonly offsets: OffsetMetadataManager
   /** Returns an iterator that stays valid while groups are added and removed. */
-  readonly groups: () => Iterator<G>
+  readonly groups: () => Iterator<Group>
   /** Called once the group's tombstones are committed. */
-  readonly forget: (group: G) => void
+  readonly forget: (group: Group) => void
 }
 
 /** Scans all groups over several event loop turns, every `offsets.retention.check.interval.ms`. */
-export class Expiry<G extends Group> {
-  readonly #options: ExpiryOptions<G>
+export class Expiry {
+  readonly #options: ExpiryOptions
   /** When a scan first found each group without members and offsets. */
-  readonly #emptySinceMs = new WeakMap<G, number>()
-  #remainingGroups: Iterator<G> | null = null
+  readonly #emptySinceMs = new WeakMap<Group, number>()
+  #remainingGroups: Iterator<Group> | null = null
   /** A group whose expired offsets did not all fit in the last batch. */
-  #unfinished: G | null = null
+  #unfinished: Group | null = null
 
-  constructor(options: ExpiryOptions<G>) {
+  constructor(options: ExpiryOptions) {
     this.#options = options
   }
 
@@ -51,13 +46,13 @@ export class Expiry<G extends Group> {
     const { timers, probe, forget } = this.#options
     const tombstones = new Tombstones()
     const groupTombstones: GroupRecord[] = []
-    const expiredGroups: G[] = []
+    const expiredGroups: Group[] = []
     let expiredCount = 0
     let seenCount = 0
     for (let group = this.#next(); group !== null; group = this.#next()) {
       const expired = this.#options.offsets.expire(group, nowMs, tombstones)
       expiredCount += expired.expiredCount
-      seenCount += expired.expiredCount + expired.keptCount + 1
+      seenCount += expired.expiredCount + expired.retainedCount + 1
       if (expired.hasMore) {
         this.#unfinished = group
         break
@@ -77,7 +72,7 @@ export class Expiry<G extends Group> {
     return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }
   }
 
-  #next(): G | null {
+  #next(): Group | null {
     const unfinished = this.#unfinished
     this.#unfinished = null
     if (unfinished !== null) return unfinished
@@ -88,8 +83,8 @@ export class Expiry<G extends Group> {
     return null
   }
 
-  #isExpired(group: G, { expiredCount, keptCount }: ExpiryResult, nowMs: number): boolean {
-    if (keptCount > 0 || !group.isUnused) {
+  #isExpired(group: Group, { expiredCount, retainedCount }: ExpiryResult, nowMs: number): boolean {
+    if (retainedCount > 0 || !group.isUnused) {
       this.#emptySinceMs.delete(group)
       return false
     }

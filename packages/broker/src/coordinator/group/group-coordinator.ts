@@ -1,9 +1,12 @@
 // The group coordinator as request handlers use it, with one method for each kind of request.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { Log } from '@streambus/storage-log'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
+import { respond, respondIfLeader } from '../runtime/shard.ts'
 import type { JoinRequest, MemberIdentity, SyncRequest } from './classic/classic-group-manager.ts'
 import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
@@ -96,10 +99,7 @@ export class GroupCoordinator {
   }
 
   /** The producer's transaction state in the group's offsets partition; null if this broker is not its leader. */
-  transactionOf(
-    groupId: string,
-    producerId: number
-  ): { firstOffset: number; admission: number; producerEpoch: number } | null {
+  transactionOf(groupId: string, producerId: number): ReturnType<Log['transactionOf']> | null {
     return this.#runtime.transactionOf(groupId, producerId)
   }
 
@@ -107,19 +107,19 @@ export class GroupCoordinator {
   fetchOffsets(
     groupId: string,
     caller: OffsetCaller,
-    wanted: readonly TopicPartition[] | null
+    requested: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
     return this.#runtime.execute(groupId, shard => {
       const offsets = shard.offsetsOf(groupId, caller)
-      if (wanted === null) {
+      if (requested === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
-        return { records: [], response: allOffsets(offsets, isUnstable), confirmsLeadership: true }
+        return respondIfLeader(allOffsets(offsets, isUnstable))
       }
-      const response = wanted.map(({ topic, partition }) => {
+      const response = requested.map(({ topic, partition }) => {
         const committed = offsets.get(topic)?.get(partition) ?? null
         return { topic, partition, committed, isUnstable: shard.isUnstable(groupId, topic, partition) }
       })
-      return { records: [], response, confirmsLeadership: true }
+      return respondIfLeader(response)
     })
   }
 
@@ -137,7 +137,7 @@ export class GroupCoordinator {
   describe(groupId: string): Promise<GroupDescription | null> {
     return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], response: group?.type === 'classic' ? describeClassic(group) : null }
+      return respond(group?.type === 'classic' ? describeClassic(group) : null)
     })
   }
 
@@ -145,10 +145,7 @@ export class GroupCoordinator {
   describeConsumer(groupId: string): Promise<ConsumerDescription | null> {
     return this.#runtime.execute(groupId, shard => {
       const group = shard.find(groupId)
-      return {
-        records: [],
-        response: group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null
-      }
+      return respond(group?.type === 'consumer' ? describeConsumer(group, this.#options.topics) : null)
     })
   }
 
@@ -158,7 +155,7 @@ export class GroupCoordinator {
       const response = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
         return { groupId, protocolType: protocolTypeName, state: stateName, type }
       })
-      return { records: [], response }
+      return respond(response)
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     return responses.flat()

@@ -26,7 +26,7 @@ export type MemberEvent = 'joined' | 'left' | 'expired' | 'fenced'
 export interface GroupProbe {
   rebalanceStarted(groupId: string, generation: number, reason: RebalanceReason): void
   /** `tookMs` is the time from the start of the rebalance until the assignment was stored. */
-  rebalanceEnded(groupId: string, generation: number, of: { reason: RebalanceReason; tookMs: number }): void
+  rebalanceEnded(groupId: string, generation: number, result: { reason: RebalanceReason; tookMs: number }): void
   member(groupId: string, event: MemberEvent, member: ReportedMember): void
   offsetsCommitted(groupId: string, count: number): void
   offsetsExpired(count: number): void

@@ -1,10 +1,10 @@
 // Manages all groups and offsets that are stored in one partition of __consumer_offsets.
 
-import { type Prng, unreachable } from '@streambus/base'
+import { unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { type CoordinatorShard, nothing, type ShardTimers, type TransactionalWrite } from '../runtime/shard.ts'
+import { type CoordinatorShard, nothing, type TransactionalWrite } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import {
   ClassicGroupManager,
@@ -14,15 +14,16 @@ import {
 } from './classic/classic-group-manager.ts'
 import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
+import { ClassicMembers } from './consumer/classic-members.ts'
 import { ConsumerGroup, type ConsumerRecord } from './consumer/consumer-group.ts'
-import { type ConsumerManagers, createConsumerManagers } from './consumer/consumer-managers.ts'
+import { ConsumerGroupManager } from './consumer/consumer-group-manager.ts'
 import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from './consumer/heartbeat.ts'
-import type { LazyPatterns } from './consumer/subscription-regex.ts'
-import type { GroupTopics } from './consumer/subscriptions.ts'
+import { MemberTimeouts } from './consumer/member-timeouts.ts'
+import { upgrade } from './consumer/migration.ts'
+import { RegexRefresh } from './consumer/regex-refresh.ts'
 import { Expiry } from './expiry.ts'
-import type { GroupResult, OffsetCaller } from './group.ts'
-import type { GroupProbe } from './group-probe.ts'
-import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
+import type { Group, GroupResult, OffsetCaller } from './group.ts'
+import type { GroupContext } from './group-context.ts'
 import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from './offsets/offset-metadata-manager.ts'
 import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
@@ -30,16 +31,8 @@ import { PendingOffsets } from './offsets/pending-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
 import { ShareShard } from './share/share-shard.ts'
 
-export interface GroupShardOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly timing: (groupId: string) => GroupTiming
-  readonly shareSettings: (groupId: string) => ShareSettings
-  readonly prng: Prng
-  readonly probe: GroupProbe
+export interface GroupShardOptions extends GroupContext {
   readonly offsets: OffsetListener
-  readonly topics: GroupTopics
-  readonly patterns: LazyPatterns
 }
 
 export interface CommitRequest {
@@ -61,10 +54,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #options: GroupShardOptions
   readonly #groups = new Map<string, AnyGroup>()
   readonly #classic: ClassicGroupManager
-  readonly #consumer: ConsumerManagers
+  readonly #consumer: ConsumerGroupManager
+  readonly #classicMembers: ClassicMembers
+  readonly #timeouts: MemberTimeouts
   readonly #offsets: OffsetMetadataManager
   readonly #orphans: OrphanedOffsets
-  readonly #expiry: Expiry<AnyGroup>
+  readonly #expiry: Expiry
   readonly share: ShareShard
   readonly store = new OffsetStore()
   readonly #pending = new PendingOffsets()
@@ -73,7 +68,15 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   constructor(options: GroupShardOptions) {
     this.#options = options
     this.#classic = new ClassicGroupManager({ ...options, find: groupId => this.#classicGroup(groupId) })
-    this.#consumer = createConsumerManagers({ ...options, find: groupId => this.#consumerGroup(groupId) })
+    const consumer = { ...options, find: (groupId: string) => this.#consumerGroup(groupId) }
+    const timeouts = new MemberTimeouts(consumer)
+    const regexes = new RegexRefresh({
+      ...consumer,
+      onEpochBump: ({ groupId }, nowMs) => timeouts.reportRebalance(groupId, 'topics_changed', nowMs)
+    })
+    this.#timeouts = timeouts
+    this.#consumer = new ConsumerGroupManager({ ...options, timeouts, regexes })
+    this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
     this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pending })
     this.#orphans = new OrphanedOffsets(this.store, this.#pending, options.timers)
@@ -133,7 +136,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classic.loaded(group, nowMs)
-      else if (group.type === 'consumer') this.#consumer.timeouts.loaded(group)
+      else if (group.type === 'consumer') this.#timeouts.loaded(group)
     }
     this.share.loaded()
     this.#expiry.start()
@@ -156,17 +159,17 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       reply(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId))
       return nothing()
     }
-    const present = this.#consumerGroup(groupId)
-    if (present?.isEmpty === false) return this.#consumer.classicMembers.join(present, request, reply, nowMs)
+    const existing = this.#consumerGroup(groupId)
+    if (existing?.isEmpty === false) return this.#classicMembers.join(existing, request, reply, nowMs)
     if (memberId !== '' && this.#classicGroup(groupId) === undefined) {
       reply(joinFailure('UNKNOWN_MEMBER_ID', memberId))
       return nothing()
     }
-    if (present === undefined) return this.#classic.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
+    if (existing === undefined) return this.#classic.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
     // An empty group takes the protocol of its first member. The conversion must not restart offset retention.
-    const group = ClassicGroup.emptySince(groupId, present.emptySinceMs)
+    const group = ClassicGroup.emptySince(groupId, existing.emptySinceMs)
     this.#groups.set(groupId, group)
-    const records = [...present.tombstones(), group.toRecord(() => Buffer.alloc(0))]
+    const records = [...existing.tombstones(), group.toRecord(() => Buffer.alloc(0))]
     const step = this.#classic.join(group, request, reply, nowMs)
     return { ...step, records: [...records, ...step.records], isApplied: true }
   }
@@ -175,20 +178,20 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   sync(groupId: string, request: SyncRequest, reply: (response: SyncResponse) => void, nowMs: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
-    return this.#consumer.classicMembers.sync(group, request, reply)
+    return this.#classicMembers.sync(group, request, reply)
   }
 
   heartbeat(groupId: string, member: MemberIdentity, generation: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') this.#classic.heartbeat(group, member, generation)
-    else this.#consumer.classicMembers.heartbeat(group, member, generation)
+    else this.#classicMembers.heartbeat(group, member, generation)
     return nothing()
   }
 
   leave(groupId: string, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.leave(group, leaving, nowMs)
-    return this.#consumer.classicMembers.leave(group, leaving, nowMs)
+    return this.#classicMembers.leave(group, leaving, nowMs)
   }
 
   /** Used only by the testkit. */
@@ -198,16 +201,15 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
-    const { manager } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
-    const present = this.#consumerGroup(groupId)
-    if (present === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
+    const existing = this.#consumerGroup(groupId)
+    if (existing === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
     if (request.memberEpoch < JOIN_EPOCH)
-      return manager.leave(present ?? this.#newConsumerGroup(groupId), request, nowMs)
-    if (present !== undefined) return manager.heartbeat(present, request, nowMs)
+      return this.#consumer.leave(existing ?? this.#newConsumerGroup(groupId), request, nowMs)
+    if (existing !== undefined) return this.#consumer.heartbeat(existing, request, nowMs)
     const { group, records } = this.#asConsumer(groupId, nowMs)
-    const result = manager.heartbeat(group, request, nowMs)
+    const result = this.#consumer.heartbeat(group, request, nowMs)
     return { ...result, records: [...records, ...result.records] }
   }
 
@@ -270,23 +272,23 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   #replayOffset({ groupId, topic, partition, value }: OffsetRecord): void {
     const { offsets } = this.#options
-    const of = { group: groupId, topic, partition }
+    const key = { group: groupId, topic, partition }
     if (value === null) {
       this.store.remove(groupId, topic, partition)
-      return offsets.offsetDeleted(of)
+      return offsets.offsetDeleted(key)
     }
     const { offset, leaderEpoch, metadata, commitTimestamp: commitMs, expireTimestamp: expireMs } = value
     const committed = { offset, leaderEpoch, metadata, commitMs, expireMs }
     const before = this.store.get(groupId, topic, partition)
     this.store.put(groupId, topic, partition, committed)
-    offsets.offsetStored(of, committed, { isLive: this.#isLoaded, before })
+    offsets.offsetStored(key, committed, { isLive: this.#isLoaded, before })
   }
 
   #replayClassic({ groupId, value }: ClassicGroupRecord): void {
-    const present = this.#classicGroup(groupId)
-    if (present !== undefined) this.#classic.forget(present, 'REBALANCE_IN_PROGRESS')
+    const existing = this.#classicGroup(groupId)
+    if (existing !== undefined) this.#classic.forget(existing, 'REBALANCE_IN_PROGRESS')
     if (value === null) {
-      if (present !== undefined) this.#groups.delete(groupId)
+      if (existing !== undefined) this.#groups.delete(groupId)
       return
     }
     const group = ClassicGroup.fromRecord(groupId, value)
@@ -322,8 +324,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   #findOrCreate(groupId: string, nowMs: number): ClassicGroup {
-    const present = this.#classicGroup(groupId)
-    if (present !== undefined) return present
+    const existing = this.#classicGroup(groupId)
+    if (existing !== undefined) return existing
     const group = new ClassicGroup(groupId, nowMs)
     this.#groups.set(groupId, group)
     return group
@@ -332,16 +334,15 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   /** Creates or upgrades a consumer protocol group, and returns it with the records that store the conversion. */
   #asConsumer(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
     const group = this.#newConsumerGroup(groupId)
-    const present = this.#classicGroup(groupId)
-    if (present === undefined) return { group, records: [] }
-    if (present.isEmpty) return { group, records: present.isStored ? present.tombstones() : [] }
-    const { migration, timeouts } = this.#consumer
-    const records = migration.upgrade(present, nowMs)
+    const existing = this.#classicGroup(groupId)
+    if (existing === undefined) return { group, records: [] }
+    if (existing.isEmpty) return { group, records: existing.isStored ? existing.tombstones() : [] }
+    const records = upgrade(this.#options, existing, nowMs)
     if (records === null) throw notConsumerGroup(groupId)
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
     }
-    timeouts.loaded(group)
+    this.#timeouts.loaded(group)
     return { group, records }
   }
 
@@ -359,9 +360,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
-  #removeExpired(group: AnyGroup): void {
-    const present = this.#groups.get(group.groupId)
-    if (present !== undefined && (present !== group || !group.isUnused)) return
+  #removeExpired(group: Group): void {
+    const existing = this.#groups.get(group.groupId)
+    if (existing !== undefined && (existing !== group || !group.isUnused)) return
     this.#groups.delete(group.groupId)
     this.#options.probe.groupDeleted(group.groupId)
   }

@@ -12,7 +12,6 @@ import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinat
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { ShardProbe } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
-import type { GroupTopics } from './consumer/subscriptions.ts'
 import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupProbe } from './group-probe.ts'
@@ -41,7 +40,7 @@ export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
-  readonly #topics: GroupTopics
+  readonly #topics: Commands['image']
   #sweptVersion = -1
 
   constructor(options: GroupsOptions) {

@@ -1,7 +1,9 @@
 // Reads and resets the committed offsets of a group on its coordinator, for an administrator on any broker.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
+import { respondIfLeader } from '../runtime/shard.ts'
 import type { Groups } from './groups.ts'
 
 /** Commits without a member id are rejected while the group has members. */
@@ -17,11 +19,7 @@ export function offsetResetHandlers(
         const offsets = [...shard.offsetsOf(groupId, ADMINISTRATOR)].flatMap(([topic, partitions]) =>
           Array.from(partitions, ([partition, { offset }]) => ({ topic, partition, offset }))
         )
-        return {
-          records: [],
-          response: shard.find(groupId) === undefined ? null : offsets,
-          confirmsLeadership: true as const
-        }
+        return respondIfLeader(shard.find(groupId) === undefined ? null : offsets)
       }),
     // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
     resetOffsets: (groupId, resets) =>
@@ -36,7 +34,7 @@ export function offsetResetHandlers(
           })
         const result =
           commits.length === 0
-            ? { records: [], response: [] as readonly ErrorName[], confirmsLeadership: true as const }
+            ? respondIfLeader([] as readonly ErrorName[])
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
         const errors = result.response.values()
         const response = resets.map(({ from }, at) => {

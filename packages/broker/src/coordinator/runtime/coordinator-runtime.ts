@@ -1,5 +1,4 @@
 // Manages all shards of a coordinator, and finds the shard that is responsible for a key.
-import type { Clock } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import type { EndMarker } from '@streambus/protocol/records'
@@ -31,13 +30,11 @@ export type PendingLeadership = (topic: string, index: number) => Promise<unknow
  */
 export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   readonly #options: RuntimeOptions<S, R>
-  readonly #clock: Clock
   readonly #hosts = new Map<number, ShardHost<S, R>>()
   #isClosed = false
 
   constructor(options: RuntimeOptions<S, R>) {
     this.#options = options
-    this.#clock = options.clock
   }
 
   /** The partition that a key belongs to; −1 when the internal topic does not exist. */
@@ -140,14 +137,14 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
 
   /** Returns the partition's host. After a leadership change it creates one, and starts a time-sliced load. */
   #hostOf(index: number): ShardHost<S, R> | undefined {
-    const present = this.#hosts.get(index)
+    const existing = this.#hosts.get(index)
     const leadership = this.#isClosed ? 'NOT_COORDINATOR' : this.#options.leader(index)
-    if (present !== undefined && present.leadership === leadership) return present
-    if (present !== undefined) this.#resign(index)
+    if (existing !== undefined && existing.leadership === leadership) return existing
+    if (existing !== undefined) this.#resign(index)
     if (typeof leadership === 'string') return undefined
     const host = new ShardHost({ ...this.#options, leadership })
     this.#hosts.set(index, host)
-    runSliced(this.#clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
+    runSliced(this.#options.clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
     return host
   }
 

@@ -47,7 +47,7 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
 
 /** A timer that fires earlier when a test skips time. */
 interface SkippableTimer<R> {
-  readonly decide: TimerOperation<R>
+  readonly operation: TimerOperation<R>
   readonly delayMs: number
   /** Null for a periodic expiry scan. */
   readonly deadline: Deadline | null
@@ -80,10 +80,10 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#pending = new DeferredResponses(options.clock, options.commitTimeoutMs)
     this.#shard = options.createShard(
       {
-        set: (key, delayMs, decide) => this.#setTimer(key, delayMs, decide),
-        setDeadline: (key, deadline, decide) =>
-          this.#setSkippable(key, { decide, deadline, delayMs: this.#leftMs(deadline) }),
-        setSweep: (key, delayMs, decide) => this.#setSkippable(key, { decide, deadline: null, delayMs }),
+        set: (key, delayMs, operation) => this.#setTimer(key, delayMs, operation),
+        setDeadline: (key, deadline, operation) =>
+          this.#setSkippable(key, { operation, deadline, delayMs: this.#leftMs(deadline) }),
+        setSweep: (key, delayMs, operation) => this.#setSkippable(key, { operation, deadline: null, delayMs }),
         ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
         cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key)
@@ -136,7 +136,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
     probe.loaded(index, clock.monotonicMs() - startedMs, records)
-    for (const decide of this.#afterLoad.splice(0)) decide()
+    for (const operation of this.#afterLoad.splice(0)) operation()
   }
 
   /** Runs an operation and commits its records. Rejects with CoordinatorError, or with the error that `run` throws. */
@@ -203,7 +203,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     // A long sweep continues through further timers without a delay.
     const nextDue = (): [string, SkippableTimer<R>] | undefined =>
       [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
-    for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].decide)
+    for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].operation)
     await this.execute(nothing)
   }
 
@@ -277,8 +277,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   /** Appends the records as one batch, and returns their timestamp. */
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     const { clock, format } = this.#options
-    const { refusal } = this.leadership.replica.directory
-    if (refusal !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', refusal)
+    const rejection = this.leadership.replica.directory.refusal
+    if (rejection !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', rejection)
     const timestamp = clock.wallMs()
     this.#builder.reset()
     for (const record of records) this.#builder.append({ ...format.encode(record), headers: [], timestamp })
@@ -289,19 +289,19 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return timestamp
   }
 
-  #setTimer(key: string, delayMs: number, decide: TimerOperation<R>): void {
+  #setTimer(key: string, delayMs: number, operation: TimerOperation<R>): void {
     if (this.#state === 'closed') return
     this.#skippableTimers.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
-      this.#fire(key, decide).catch((error: unknown) => {
+      this.#fire(key, operation).catch((error: unknown) => {
         if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
       })
     })
   }
 
   #setSkippable(key: string, timer: SkippableTimer<R>): void {
-    this.#setTimer(key, timer.delayMs, timer.decide)
+    this.#setTimer(key, timer.delayMs, timer.operation)
     if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#skippableTimers.set(key, timer)
   }
 
@@ -315,15 +315,15 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
   }
 
-  async #fire(key: string, decide: TimerOperation<R>): Promise<void> {
+  async #fire(key: string, operation: TimerOperation<R>): Promise<void> {
     const isSkippable = this.#skippableTimers.has(key)
     this.#cancelTimer(key)
     try {
-      await this.execute((_shard, nowMs) => decide(nowMs))
+      await this.execute((_shard, nowMs) => operation(nowMs))
     } catch (error) {
       if (error instanceof CoordinatorError && this.#state === 'active') {
-        if (isSkippable) this.#setSkippable(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
-        else this.#setTimer(key, TIMER_RETRY_MS, decide)
+        if (isSkippable) this.#setSkippable(key, { operation, deadline: null, delayMs: TIMER_RETRY_MS })
+        else this.#setTimer(key, TIMER_RETRY_MS, operation)
       }
       throw error
     }

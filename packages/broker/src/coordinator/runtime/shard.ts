@@ -57,11 +57,11 @@ export interface Deadline {
 /** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
   /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
-  set(key: string, delayMs: number, decide: TimerOperation<R>): void
+  set(key: string, delayMs: number, operation: TimerOperation<R>): void
   /** Like `set`, for a deadline of stored state, which a test's time skips bring closer. */
-  setDeadline(key: string, deadline: Deadline, decide: TimerOperation<R>): void
+  setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void
   /** Like `set`, for a periodic search for expired state, which also runs after every time skip. */
-  setSweep(key: string, delayMs: number, decide: TimerOperation<R>): void
+  setSweep(key: string, delayMs: number, operation: TimerOperation<R>): void
   /** The age by which stored state expires: it includes time skips. */
   ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
@@ -80,4 +80,14 @@ const NOTHING: CoordinatorResult<never, void> = { records: [], response: undefin
 /** A result without records or a response. */
 export function nothing(): CoordinatorResult<never, void> {
   return NOTHING
+}
+
+/** A result without records. */
+export function respond<T>(response: T): CoordinatorResult<never, T> {
+  return { records: [], response }
+}
+
+/** A result without records that must not be stale; see `confirmsLeadership`. */
+export function respondIfLeader<T>(response: T): CoordinatorResult<never, T> {
+  return { records: [], response, confirmsLeadership: true }
 }

@@ -35,7 +35,7 @@ interface Hold {
 interface Delayed {
   readonly number: number
   readonly start: () => void
-  readonly freed: PromiseWithResolvers<boolean>
+  readonly released: PromiseWithResolvers<boolean>
   readonly transactionalId: string
 }
 
@@ -58,13 +58,13 @@ export class CommitHold {
     if (this.#holds.length === 0) return this.#write(number, write)
     return new Promise(resolve => {
       const start = (): void => resolve(this.#write(number, write))
-      this.#delayed.push({ number, start, freed: Promise.withResolvers(), transactionalId })
+      this.#delayed.push({ number, start, released: Promise.withResolvers(), transactionalId })
     })
   }
 
   /** Resolves with true when the id's delayed markers start, or false on `close`. Null if none are delayed. */
   whenReleased(transactionalId: string): Promise<boolean> | null {
-    return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.freed.promise ?? null
+    return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.released.promise ?? null
   }
 
   /** `held`: every commit decided before the call has all its markers (but see HoldKind), and no later one has any. */
@@ -96,9 +96,9 @@ export class CommitHold {
     const firstDelayed = this.#holds[0]?.firstDelayed ?? this.#nextNumber
     const due = this.#delayed.filter(({ number }) => number < firstDelayed)
     this.#delayed = this.#delayed.slice(due.length)
-    for (const { start, freed } of due) {
+    for (const { start, released } of due) {
       start()
-      freed.resolve(true)
+      released.resolve(true)
     }
     return true
   }
@@ -106,7 +106,7 @@ export class CommitHold {
   /** The next coordinator writes the delayed markers. */
   close(): void {
     for (const hold of this.#holds) this.#end(hold)
-    for (const { freed } of this.#delayed) freed.resolve(false)
+    for (const { released } of this.#delayed) released.resolve(false)
     this.#delayed = []
   }
 

@@ -30,13 +30,8 @@ export function* hangingIn(
       expected.set(transaction.producerId, transaction.partitions)
   }
   for (const { topic, index: partition, log } of partitions) {
-    for (const {
-      producerId,
-      epoch: producerEpoch,
-      coordinatorEpoch,
-      txnFirstOffset: firstOffset,
-      lastTimestampMs
-    } of log.openTransactions()) {
+    for (const open of log.openTransactions()) {
+      const { producerId, epoch: producerEpoch, coordinatorEpoch, txnFirstOffset: firstOffset, lastTimestampMs } = open
       if (expected.get(producerId)?.get(topic)?.has(partition) === true) continue
       yield { topic, partition, producerId, producerEpoch, coordinatorEpoch, firstOffset, lastTimestampMs }
     }

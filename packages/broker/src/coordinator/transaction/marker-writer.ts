@@ -6,7 +6,7 @@ import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../replica/commit-queue.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
+import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 
@@ -23,8 +23,7 @@ export interface MarkerWriterOptions {
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
   /** Whether all records that the coordinator loaded in that epoch are committed. */
   readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Omitted on a single broker. */
-  readonly others?: OtherBrokers
+  readonly others: OtherBrokers
 }
 
 /** `failed` is retriable. A number is the newer coordinator epoch that fenced the marker. */
@@ -110,7 +109,7 @@ export class MarkerWriter {
   }
 
   async #attemptOnLeader(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
-    const { others = NO_OTHER_BROKERS } = this.#options
+    const { others } = this.#options
     const leader = others.leaderOf(target.topic, target.index)
     if (leader === null) return this.attempt(target, marker)
     try {

@@ -1,10 +1,11 @@
 // The transaction coordinator as request handlers use it, with one method for each kind of request.
+
 import type { Clock } from '@streambus/base'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { Groups } from '../group/groups.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import type { InternalTopic } from '../runtime/internal-topic.ts'
-import type { CoordinatorResult } from '../runtime/shard.ts'
+import { type CoordinatorResult, respond } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange } from './transaction.ts'
@@ -20,10 +21,7 @@ export interface TransactionCoordinatorOptions {
   readonly hold: Pick<CommitHold, 'whenReleased'>
   readonly probe: Pick<TransactionProbe, 'phaseEnded'>
   /** Locates a group's partition of __consumer_offsets. */
-  readonly groups: {
-    readonly topic: Pick<InternalTopic, 'ensure'>
-    readonly runtime: { partitionOf(key: string): number }
-  }
+  readonly groups: Pick<Groups, 'topic' | 'runtime'>
 }
 
 /** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
@@ -107,16 +105,12 @@ export class TransactionCoordinator {
 
   /** Resolves with null for an unknown transactional id. */
   describe(transactionalId: string): Promise<Transaction | null> {
-    return this.#executeAndAwaitHold(transactionalId, shard => {
-      return { records: [], response: shard.find(transactionalId) ?? null }
-    })
+    return this.#executeAndAwaitHold(transactionalId, shard => respond(shard.find(transactionalId) ?? null))
   }
 
   /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly Transaction[]> {
-    const { responses, isLoading } = await this.#runtime.executeAll(shard => {
-      return { records: [], response: [...shard.transactions()] }
-    })
+    const { responses, isLoading } = await this.#runtime.executeAll(shard => respond([...shard.transactions()]))
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
     const all = responses.flat()
     const commits = all.filter(({ state }) => state === 'PrepareCommit')
@@ -149,12 +143,12 @@ export class TransactionCoordinator {
 
   /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
   async #awaitCommitHold(transactionalId: string): Promise<void> {
-    const freed = this.#options.hold.whenReleased(transactionalId)
-    if (freed === null) return
+    const released = this.#options.hold.whenReleased(transactionalId)
+    if (released === null) return
     const shard = this.#runtime.shardOf(transactionalId)
     // A held commit cannot complete, so only the unloading ends it.
     const unloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
-    if (shard === null || !(await Promise.race([freed, unloaded])))
+    if (shard === null || !(await Promise.race([released, unloaded])))
       throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 

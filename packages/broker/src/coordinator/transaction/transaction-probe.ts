@@ -1,16 +1,18 @@
 // Interface through which the transaction coordinator reports to the metrics.
 export type AbortReason = 'client' | 'timeout' | 'fenced' | 'coordinator'
 
-/** A state of a transactional id, by Kafka's names. */
-export type TransactionState =
-  | 'Empty'
-  | 'Ongoing'
-  | 'PrepareCommit'
-  | 'PrepareAbort'
-  | 'CompleteCommit'
-  | 'CompleteAbort'
-  | 'PrepareEpochFence'
-  | 'Dead'
+/** The states of a transactional id, by Kafka's names. Each state's index is its stored value. */
+export const TRANSACTION_STATES = [
+  'Empty',
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'CompleteCommit',
+  'CompleteAbort',
+  'Dead',
+  'PrepareEpochFence'
+] as const
+export type TransactionState = (typeof TRANSACTION_STATES)[number]
 
 export interface TransactionProbe {
   /** The first partition was added. */

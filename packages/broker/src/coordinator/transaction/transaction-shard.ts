@@ -1,7 +1,8 @@
 // Manages the transactional ids that are stored in one partition of __transaction_state.
+
 import type { ErrorName } from '@streambus/protocol'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { type CoordinatorResult, type CoordinatorShard, nothing, type ShardTimers } from '../runtime/shard.ts'
+import { type CoordinatorResult, type CoordinatorShard, nothing, respond, type ShardTimers } from '../runtime/shard.ts'
 import {
   hasAll,
   isEnding,
@@ -124,10 +125,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const { timeoutMs, current, newProducerId } = request
     const timeoutMaxMs = this.#options.settings().timeoutMaxMs
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      throw coordinatorError(
-        'INVALID_TRANSACTION_TIMEOUT',
-        `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`
-      )
+      const message = `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`
+      throw new CoordinatorError('INVALID_TRANSACTION_TIMEOUT', message)
     }
     const present = this.#transactions.get(transactionalId)
     const fresh = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
@@ -167,12 +166,9 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const isOngoing = present.state === 'Ongoing'
     if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
     const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
-    const committed = isOngoing ? undefined : (): void => this.#options.probe.started()
     const all = union(before.partitions, partitions)
-    return {
-      ...write({ ...before, state: 'Ongoing', partitions: all, updatedMs: nowMs, version }, 'added'),
-      ...optionalCallback(committed)
-    }
+    const result = write<'added'>({ ...before, state: 'Ongoing', partitions: all, updatedMs: nowMs, version }, 'added')
+    return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
   }
 
   /** Checks that the partitions are in the ongoing transaction. A write to any other would create a hanging one. */
@@ -180,10 +176,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const present = this.#existing(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
-    throw coordinatorError(
-      'INVALID_TXN_STATE',
-      `these partitions were not added to the transaction of ${transactionalId}`
-    )
+    const message = `these partitions were not added to the transaction of ${transactionalId}`
+    throw new CoordinatorError('INVALID_TXN_STATE', message)
   }
 
   /** Handles EndTxn. The outcome is final once the response is sent. */
@@ -202,7 +196,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     // The request is a retry after a lost response.
     if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return respond('ended')
     if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return respond('ended')
-    throw coordinatorError('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
+    throw new CoordinatorError('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
   }
 
   /**
@@ -219,15 +213,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (known !== undefined && isEndTxnRetry(known, producer)) {
       const wasCommit = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
       if (wasCommit === isCommit) return respond(nextProducerOf(known))
-      throw coordinatorError(
-        'INVALID_TXN_STATE',
-        `the transaction of ${transactionalId} has already ended with the opposite result`
-      )
+      const message = `the transaction of ${transactionalId} has already ended with the opposite result`
+      throw new CoordinatorError('INVALID_TXN_STATE', message)
     }
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
     const present = this.#existing(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
-    if (!isOngoing && isCommit) throw coordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
+    if (!isOngoing && isCommit)
+      throw new CoordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
     const isLast = isExhausted(present.producerEpoch)
     if (isLast && newProducerId === null) return respond('needs-id')
     if (!isCommit) this.#reasons.set(transactionalId, 'client')
@@ -277,13 +270,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   delete(transactionalId: string): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
-      throw coordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
+      throw new CoordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
     return { records: [{ transactionalId, transaction: null }], response: undefined }
   }
 
   /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
-  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
-    const { nowMs: updatedMs, reason, response } = of
+  #abort<T>(present: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
+    const { nowMs: updatedMs, reason, response } = abort
     this.#reasons.set(present.transactionalId, reason)
     // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
     // by 1, so that the producer's own abort succeeds as a retry and it can continue.
@@ -355,11 +348,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   #existing(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
     const present = this.#transactions.get(transactionalId)
-    if (present === undefined)
-      throw coordinatorError(
-        'INVALID_PRODUCER_ID_MAPPING',
-        `transactional id ${transactionalId} is unknown to this coordinator`
-      )
+    if (present === undefined) {
+      const message = `transactional id ${transactionalId} is unknown to this coordinator`
+      throw new CoordinatorError('INVALID_PRODUCER_ID_MAPPING', message)
+    }
     checkProducer(present, producer, 'INVALID_PRODUCER_ID_MAPPING')
     return present
   }
@@ -381,25 +373,14 @@ function checkProducer(
 ): void {
   const { transactionalId } = present
   if (producerId !== present.producerId) {
-    throw coordinatorError(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
+    const message = `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`
+    throw new CoordinatorError(error, message)
   }
   if (producerEpoch === present.producerEpoch) return
   const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by a newer instance`
-  throw coordinatorError('PRODUCER_FENCED', message)
-}
-
-function coordinatorError(errorName: ErrorName, message: string): CoordinatorError {
-  return new CoordinatorError(errorName, message)
-}
-
-function respond<T>(response: T): ShardResult<T> {
-  return { records: [], response }
+  throw new CoordinatorError('PRODUCER_FENCED', message)
 }
 
 function write<T>(transaction: Transaction, response: T): ShardResult<T> {
   return { records: [{ transactionalId: transaction.transactionalId, transaction }], response }
-}
-
-function optionalCallback(committed: (() => void) | undefined): { readonly committed?: () => void } {
-  return committed === undefined ? {} : { committed }
 }

@@ -1,21 +1,10 @@
 // The state of one transactional id, and its encoding in __transaction_state.
-import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
-import type { TransactionState } from './transaction-probe.ts'
 
-/** Each state's index is its stored value in Kafka. */
-const STATES = [
-  'Empty',
-  'Ongoing',
-  'PrepareCommit',
-  'PrepareAbort',
-  'CompleteCommit',
-  'CompleteAbort',
-  'Dead',
-  'PrepareEpochFence'
-] as const satisfies readonly TransactionState[]
+import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
+import { TRANSACTION_STATES, type TransactionState } from './transaction-probe.ts'
 
 export function isTransactionState(text: string): text is TransactionState {
-  return STATES.some(state => state === text)
+  return TRANSACTION_STATES.some(state => state === text)
 }
 
 /** A producer that reaches this epoch gets a new producer id instead of another bump. */
@@ -110,8 +99,8 @@ export function isEnding({ state }: Pick<Transaction, 'state'>): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort'
 }
 
-export function hasAll(partitions: Partitions, wanted: Partitions): boolean {
-  for (const [topic, indexes] of wanted) {
+export function hasAll(partitions: Partitions, requested: Partitions): boolean {
+  for (const [topic, indexes] of requested) {
     const present = partitions.get(topic)
     for (const index of indexes) if (present?.has(index) !== true) return false
   }
@@ -132,7 +121,7 @@ function valueOf(transaction: Transaction): TransactionValue {
     nextProducerId: transaction.nextProducerId,
     producerEpoch,
     transactionTimeoutMs: transaction.timeoutMs,
-    transactionStatus: STATES.indexOf(state),
+    transactionStatus: TRANSACTION_STATES.indexOf(state),
     transactionPartitions:
       state === 'Empty' ? null : [...partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
     transactionLastUpdateTimestampMs: transaction.updatedMs,
@@ -147,7 +136,7 @@ function partitionsOf({ transactionPartitions }: TransactionValue): Partitions {
 }
 
 function stateOf(status: number): TransactionState {
-  const state = STATES[status]
+  const state = TRANSACTION_STATES[status]
   if (state === undefined) throw new RangeError(`${status} is not a valid transaction state`)
   return state
 }

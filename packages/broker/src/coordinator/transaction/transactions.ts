@@ -1,19 +1,17 @@
 // Creates the transaction coordinator and connects it to its topic, its settings and the partitions.
+
 import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
-import type { ConfigValues } from '../../config/schema.ts'
-import type { Commands } from '../../controller/controller.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../rpc/other-brokers.ts'
 import type { RpcName } from '../../rpc/table.ts'
-import type { Groups } from '../group/groups.ts'
-import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
+import type { Groups, GroupsOptions } from '../group/groups.ts'
+import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { ShardProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
 import {
   HangingSearch,
@@ -30,16 +28,11 @@ import type { TransactionCounts, TransactionProbe, TransactionState } from './tr
 import { type TransactionRouter, transactionRouter, transactionServices } from './transaction-router.ts'
 import { TransactionShard } from './transaction-shard.ts'
 
-export interface TransactionsOptions {
-  readonly controller: Commands
+export interface TransactionsOptions
+  extends Pick<GroupsOptions, 'controller' | 'clock' | 'settings' | 'hostProbe' | 'pendingLeadership'> {
   readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
-  readonly clock: Clock
-  /** Returns the current broker settings. */
-  readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
-  readonly hostProbe: ShardProbe
-  readonly pendingLeadership?: PendingLeadership
   readonly others?: OtherBrokers
 }
 
@@ -68,10 +61,8 @@ export class Transactions {
       segmentBytes: settings()['transaction.state.log.segment.bytes']
     }))
     this.markers = new MarkerWriter({
-      clock,
-      partitions,
+      ...options,
       offsets: groups.runtime,
-      probe,
       others,
       isCurrent: (id, epoch) => this.#leadershipOf(id, epoch) !== null,
       isLoadCommitted: (id, epoch) => this.#leadershipOf(id, epoch)?.isStartCommitted === true
@@ -103,13 +94,8 @@ export class Transactions {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
-    this.coordinator = new TransactionCoordinator(this.runtime, {
-      clock,
-      producerIds: this.producerIds,
-      hold: this.hold,
-      probe,
-      groups
-    })
+    const { producerIds, hold } = this
+    this.coordinator = new TransactionCoordinator(this.runtime, { ...options, producerIds, hold })
     this.#search = this.#searchWith(others, hostProbe.bug)
     this.starts = transactionRouter(this.coordinator, others, id =>
       others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
@@ -137,11 +123,11 @@ export class Transactions {
 
   /** The partitions of these producers' open transactions, according to this coordinator. */
   #openPartitionsOf(producerIds: readonly number[]): OpenTransactionPartitions {
-    const wanted = new Set(producerIds)
+    const requested = new Set(producerIds)
     const places: string[] = []
     for (const transaction of this.all()) {
       const { producerId, state, partitions } = transaction
-      if (!wanted.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
+      if (!requested.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
       for (const [topic, indexes] of partitions)
         for (const index of indexes) places.push(producerPartitionKey(topic, index, producerId))
     }
@@ -161,11 +147,9 @@ export class Transactions {
   counts(): TransactionCounts {
     const byState = new Map<TransactionState, number>()
     let oldestMs = Number.POSITIVE_INFINITY
-    for (const shard of this.runtime.shards()) {
-      for (const { state, startedMs } of shard.transactions()) {
-        byState.set(state, (byState.get(state) ?? 0) + 1)
-        if (state === 'Ongoing') oldestMs = Math.min(oldestMs, startedMs)
-      }
+    for (const { state, startedMs } of this.all()) {
+      byState.set(state, (byState.get(state) ?? 0) + 1)
+      if (state === 'Ongoing') oldestMs = Math.min(oldestMs, startedMs)
     }
     const oldestOpenMs = Math.max(0, this.#clock.wallMs() - oldestMs)
     return { byState, oldestOpenMs, hanging: this.hanging().length, markersPending: this.markers.pendingCount }
@@ -184,8 +168,8 @@ export class Transactions {
   }
 
   #unknownToLocalCoordinator(): readonly HangingTransaction[] {
-    const led = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
-    return [...hangingIn(led, this.all())]
+    const leaders = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
+    return [...hangingIn(leaders, this.all())]
   }
 
   /** Expires state after a test has skipped time, and waits for the resulting markers. */

@@ -1,8 +1,10 @@
 // Measures the backlog after a committed offset in the partitions that this broker leads.
+
 import type { Clock } from '@streambus/base'
 import { runSliced, slicedResult } from '@streambus/base/scheduling'
-import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
+import type { RetainedSegment, Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
+import { tryRead } from '../../replica/log-dirs/disk-failure.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import {
@@ -41,10 +43,7 @@ interface Budget {
   leftMs: number
 }
 
-interface Range {
-  readonly logStartOffset: number
-  readonly endOffset: number
-}
+type Range = Pick<Backlog, 'logStartOffset' | 'endOffset'>
 
 interface History {
   readonly ends: EndOffsetHistory
@@ -145,7 +144,7 @@ export class LocalBacklogs {
   /** Each step reads the log at most once. */
   *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
     const { group, committedOffset, withAborted = false } = query
-    const range = rangeOf(replica)
+    const range = { logStartOffset: replica.clientLogStart, endOffset: replica.highWatermark }
     const { logStartOffset, endOffset } = range
     const offsets = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
     const nowMs = this.#options.clock.wallMs()
@@ -245,12 +244,7 @@ export class LocalBacklogs {
       bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
       nowMs: this.#options.retentionNowMs()
     })
-    try {
-      return log.lookUp(({ all }) => retentionHeadroomSeconds(inputFor(all)))
-    } catch (error) {
-      if (isUnreadable(error)) return null
-      throw error
-    }
+    return tryRead(() => log.lookUp(({ all }) => retentionHeadroomSeconds(inputFor(all))))
   }
 
   /** A new leader's high watermark may be below the previous one until its followers have fetched. */
@@ -278,10 +272,6 @@ function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Gen
     yield
   } while (condition())
   return null
-}
-
-function rangeOf({ clientLogStart, highWatermark }: Replica): Range {
-  return { logStartOffset: clientLogStart, endOffset: highWatermark }
 }
 
 function endsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {

@@ -1,8 +1,9 @@
 // Finds the age of the oldest unread record in remote segments, without waiting for the object store.
+
 import { whenLoaded } from '../../replica/across-tiers.ts'
 import { RemoteMiss, type RemoteRange } from '../../replica/remote-tier.ts'
 import type { Replica } from '../../replica/replica.ts'
-import { ageMsOf } from './unread-ages.ts'
+import { ageMsOf, type UnreadQuery } from './unread-ages.ts'
 
 const DOWNLOAD_WAIT_MS = 30_000
 
@@ -12,11 +13,8 @@ export interface RemoteAge {
   readonly isEstimate: boolean
 }
 
-interface Query {
-  readonly group: string
+interface Query extends UnreadQuery {
   readonly partition: Replica
-  readonly withAborted?: boolean
-  readonly nowMs: number
 }
 
 interface Search {

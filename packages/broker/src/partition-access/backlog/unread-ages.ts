@@ -1,15 +1,9 @@
 // Finds the age of the oldest record that a group has not read.
+
+import type { Unread } from '@streambus/storage-log'
+import type { EndOffsetHistory } from './offset-history.ts'
 /** The result of a search for the oldest unread record. Passing it to the next search avoids rereading the log. */
-export interface FoundUnread {
-  /** The search began here. */
-  readonly fromOffset: number
-  /** Null if there is no unread record below `nextOffset`. */
-  readonly record: { readonly offset: number; readonly timestamp: number } | null
-  /** Where the search ended. */
-  readonly nextOffset: number
-  /** The upper limit of the search: the high watermark at that time. */
-  readonly untilOffset: number
-}
+export type FoundUnread = Pick<Unread, 'fromOffset' | 'record' | 'nextOffset' | 'untilOffset'>
 
 /** A partition whose log can be searched. `Found` is the type of its search results. */
 export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
@@ -22,12 +16,7 @@ export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
 }
 
 /** Bounds on a record's append time that do not depend on its timestamp. */
-export interface AppendTimes {
-  /** The lower bound; −Infinity if unknown. */
-  appendedAfterMs(offset: number): number
-  /** The upper bound; Infinity if unknown. */
-  appendedBeforeMs(offset: number): number
-}
+export type AppendTimes = Pick<EndOffsetHistory, 'appendedAfterMs' | 'appendedBeforeMs'>
 
 export interface UnreadQuery<Found extends FoundUnread = FoundUnread> {
   readonly group: string

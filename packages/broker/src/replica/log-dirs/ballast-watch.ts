@@ -1,9 +1,9 @@
 // Rejects producers while the reserve file of a full disk (the ballast) is released, and restores it when space is
 // free.
 
-import type { Clock, Disk, DiskSpace } from '@streambus/base'
+import type { DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
-import type { DirectoryState } from './directory-state.ts'
+import type { DirectoryState, MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
 /** This multiple of the ballast's size must be free to restore it, which leaves as much again for producers. */
@@ -13,14 +13,7 @@ const RETRY_MS = 5_000
 
 export interface BallastProbe {
   /** Called when producers are rejected because the ballast is released, and with null when it is restored. */
-  fullRefusal(path: string, refusal: string | null): void
-}
-
-export interface BallastWatchOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly disk: Disk
-  readonly states: ReadonlyMap<LogDirectory, DirectoryState>
-  readonly probe: BallastProbe
+  fullRefusal(path: string, rejection: string | null): void
 }
 
 interface WatchedDirectory {
@@ -36,13 +29,13 @@ interface WatchedDirectory {
  * system share their free space, so they all reject producers while any of their ballasts is released.
  */
 export class BallastWatch {
-  readonly #options: BallastWatchOptions
+  readonly #context: MonitorContext<BallastProbe>
   readonly #directories: readonly WatchedDirectory[]
   #isRunning = false
 
-  constructor(options: BallastWatchOptions) {
-    this.#options = options
-    this.#directories = [...options.states].map(([directory, state]) => {
+  constructor(context: MonitorContext<BallastProbe>, states: ReadonlyMap<LogDirectory, DirectoryState>) {
+    this.#context = context
+    this.#directories = [...states].map(([directory, state]) => {
       directory.ballast.onReleased(() => this.#evaluate())
       return { directory, state, device: this.#space(directory)?.device ?? null, retryMs: 0 }
     })
@@ -63,7 +56,7 @@ export class BallastWatch {
     if (!this.#isRunning) return
     for (const watched of this.#directories) {
       const { directory, state, retryMs } = watched
-      if (directory.ballast.isAllocated || state.isStalled || this.#options.clock.monotonicMs() < retryMs) continue
+      if (directory.ballast.isAllocated || state.isStalled || this.#context.clock.monotonicMs() < retryMs) continue
       const availableBytes = this.#space(directory)?.availableBytes ?? 0
       if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#restoreBallast(watched)
     }
@@ -73,7 +66,7 @@ export class BallastWatch {
   #restoreBallast(watched: WatchedDirectory): void {
     // The directory's logs report a failing disk.
     if (tryDisk(() => watched.directory.ballast.allocate()) === true) return
-    watched.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
+    watched.retryMs = this.#context.clock.monotonicMs() + RETRY_MS
   }
 
   #evaluate(): void {
@@ -83,19 +76,19 @@ export class BallastWatch {
         other => !other.directory.ballast.isAllocated && (other.directory === directory || other.device === device)
       )
       if (isFull === state.isFull) continue
-      const refusal = isFull ? rejectionMessage(directory) : null
-      state.setFull(refusal)
-      this.#options.probe.fullRefusal(directory.path, refusal)
+      const rejection = isFull ? rejectionMessage(directory) : null
+      state.setFull(rejection)
+      this.#context.probe.fullRefusal(directory.path, rejection)
     }
   }
 
   #space({ path }: LogDirectory): DiskSpace | null {
-    return tryDisk(() => this.#options.disk.space(path))
+    return tryDisk(() => this.#context.disk.space(path))
   }
 }
 
 function rejectionMessage({ path }: LogDirectory): string {
-  const why = `${path}: the disk is full, and the space reserved for deletions is in use`
+  const reason = `${path}: the disk is full, and the space reserved for deletions is in use`
   const remedy = `free ${RECOVERY_FACTOR * BALLAST_BYTES} bytes, delete records or topics, or shorten retention`
-  return `${why}: writes are rejected, reads continue; ${remedy}`
+  return `${reason}: writes are rejected, reads continue; ${remedy}`
 }

@@ -1,15 +1,24 @@
 // The current state of one log directory: whether it accepts writes, and if not, why.
-import { DiskError } from '@streambus/base'
+import { type Clock, type Disk, DiskError } from '@streambus/base'
 import type { Ballast } from '@streambus/storage-log'
+import type { DiskLimits } from '../../config/settings/disk.ts'
+
+/** What the disk monitors share. Each one reports through its own part of the probe. */
+export interface MonitorContext<Probe> {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly limits: () => DiskLimits
+  readonly probe: Probe
+}
 
 /** The disk monitors write this state, and partitions read it. */
 export class DirectoryState {
   readonly path: string
-  #stallRefusal: string | null = null
-  #spaceRefusal: string | null = null
+  #stallRejection: string | null = null
+  #spaceRejection: string | null = null
   #stallWarning: string | null = null
   #spaceWarning: string | null = null
-  #fullRefusal: string | null = null
+  #fullRejection: string | null = null
   #failing: string | null = null
   #failedWriteCount = 0
   readonly #ballast: Ballast
@@ -29,7 +38,7 @@ export class DirectoryState {
 
   /** Why producers are rejected, as a message for them and the operator; null while they are accepted. */
   get refusal(): string | null {
-    return this.#stallRefusal ?? this.#fullRefusal ?? this.#spaceRefusal
+    return this.#stallRejection ?? this.#fullRejection ?? this.#spaceRejection
   }
 
   /** A warning for the operator, or null. */
@@ -39,23 +48,23 @@ export class DirectoryState {
 
   /** An fsync is overdue, so a synchronous fsync here would block the event loop just as long. */
   get isStalled(): boolean {
-    return this.#stallWarning !== null || this.#stallRefusal !== null
+    return this.#stallWarning !== null || this.#stallRejection !== null
   }
 
   /** The disk is full and the ballast is released. Optional writes must not use its space. */
   get isFull(): boolean {
-    return this.#fullRefusal !== null
+    return this.#fullRejection !== null
   }
 
   /** Producers are rejected for lack of disk space, or their writes fail for that reason. */
   get isOutOfSpace(): boolean {
-    return (this.#fullRefusal ?? this.#spaceRefusal ?? this.#failing) !== null
+    return (this.#fullRejection ?? this.#spaceRejection ?? this.#failing) !== null
   }
 
   /** Throws DiskError while an fsync is overdue. For callers that must not block on another one. */
   checkSyncs(): void {
     if (!this.isStalled) return
-    const message = this.#stallRefusal ?? this.#stallWarning ?? ''
+    const message = this.#stallRejection ?? this.#stallWarning ?? ''
     throw new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: this.path, message })
   }
 
@@ -77,17 +86,17 @@ export class DirectoryState {
     this.#failing = failing
   }
 
-  setStall(warning: string | null, refusal: string | null): void {
+  setStall(warning: string | null, rejection: string | null): void {
     this.#stallWarning = warning
-    this.#stallRefusal = refusal
+    this.#stallRejection = rejection
   }
 
-  setFull(refusal: string | null): void {
-    this.#fullRefusal = refusal
+  setFull(rejection: string | null): void {
+    this.#fullRejection = rejection
   }
 
-  setSpace(warning: string | null, refusal: string | null): void {
+  setSpace(warning: string | null, rejection: string | null): void {
     this.#spaceWarning = warning
-    this.#spaceRefusal = refusal
+    this.#spaceRejection = rejection
   }
 }

@@ -1,7 +1,8 @@
 // Disk errors in log directories: tolerates those of optional work, and explains fatal ones to the operator.
+
 import { resolve, sep } from 'node:path'
 import { DiskError } from '@streambus/base'
-import { isResourceExhausted } from '@streambus/storage-log'
+import { isResourceExhausted, isUnreadable } from '@streambus/storage-log'
 
 export interface DiskFailure {
   /** The absolute path of the entry of `log.dirs`. */
@@ -33,6 +34,16 @@ export function tryDisk<T>(work: () => T): T | null {
     return work()
   } catch (error) {
     if (error instanceof DiskError) return null
+    throw error
+  }
+}
+
+/** Runs `read`, and returns null if it fails with corruption or a disk error. */
+export function tryRead<T>(read: () => T): T | null {
+  try {
+    return read()
+  } catch (error) {
+    if (isUnreadable(error)) return null
     throw error
   }
 }

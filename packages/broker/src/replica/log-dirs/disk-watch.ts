@@ -1,9 +1,9 @@
 // Checks every log directory at least once a second for stalled fsyncs and low disk space.
-import { assert, type Clock, type Disk, type DiskError, type Timer } from '@streambus/base'
+
+import { assert, type DiskError, type Timer } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { DiskLimits } from '../../config/settings/disk.ts'
 import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
-import { DirectoryState } from './directory-state.ts'
+import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { type SpaceProbe, SpaceWatch } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
@@ -15,14 +15,10 @@ const BYTES_PER_MS = 100_000
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
 
-export interface DiskWatchOptions {
-  readonly clock: Clock
-  readonly disk: Disk
+export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
   readonly directories: readonly LogDirectory[]
   /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
   readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number
-  readonly limits: () => DiskLimits
-  readonly probe: DiskWatchProbe
   /**
    * Called once, after which monitoring stops. The process must exit, because the directory's fsyncs never complete.
    */
@@ -39,7 +35,7 @@ export class DiskWatch {
   #checkedMs: number
 
   constructor(options: DiskWatchOptions) {
-    const { clock, disk, limits, probe, syncRunningMs } = options
+    const { clock, syncRunningMs } = options
     this.#options = options
     this.#checkedMs = clock.monotonicMs()
     this.#states = new Map(
@@ -50,11 +46,11 @@ export class DiskWatch {
       const runningMs = (nowMs: number): number => syncRunningMs(directory, nowMs)
       return {
         state,
-        stalls: new StallWatch({ state, syncRunningMs: runningMs, limits, probe, onStuck }),
-        space: new SpaceWatch({ clock, disk, state, limits, probe })
+        stalls: new StallWatch({ ...options, state, syncRunningMs: runningMs, onStuck }),
+        space: new SpaceWatch({ ...options, state })
       }
     })
-    this.#ballasts = new BallastWatch({ clock, disk, states: this.#states, probe })
+    this.#ballasts = new BallastWatch(options, this.#states)
   }
 
   /** The state of a directory; always the same object. */

@@ -1,7 +1,9 @@
 // Distinguishes the empty mount point of an unmounted disk from a new log directory.
+
 import { dirname, resolve } from 'node:path'
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { isDiskFull } from '@streambus/storage-log'
+import { tryDisk } from './disk-failure.ts'
 
 /** In each log directory of a broker that has several: one line per directory, "id absolutePath". */
 const SIBLINGS_FILE = '.log-dirs'
@@ -73,14 +75,12 @@ export class MountCheck {
     const { disk, paths } = this.#options
     if (unmountedAbove(disk, resolve(path)) !== null) return false
     const others = [resolve('/'), ...paths.filter(each => this.#ids.get(each) != null)]
-    try {
+    const isSeparate = tryDisk(() => {
       let existing = resolve(path)
       while (!disk.exists(existing) && existing !== dirname(existing)) existing = dirname(existing)
       return others.every(other => disk.space(other).device !== disk.space(existing).device)
-    } catch (error) {
-      if (error instanceof DiskError) return false
-      throw error
-    }
+    })
+    return isSeparate ?? false
   }
 
   /** Writes the ids and paths of all log directories into each usable one. Throws DiskError. */
@@ -105,17 +105,14 @@ export class MountCheck {
 
 /** The unmounted mount point of fstab at or above `path`; null if there is none, or a mounted one is nearer. */
 function unmountedAbove(disk: Disk, path: string): string | null {
-  try {
+  return tryDisk(() => {
     const isMounted = (mountPoint: string): boolean =>
       disk.exists(mountPoint) && disk.space(mountPoint).device !== disk.space(dirname(mountPoint)).device
     const above = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
     if (above.length === 0) return null
     for (let at = path; at !== dirname(at) && !isMounted(at); at = dirname(at)) if (above.includes(at)) return at
     return null
-  } catch (error) {
-    if (error instanceof DiskError) return null
-    throw error
-  }
+  })
 }
 
 /**

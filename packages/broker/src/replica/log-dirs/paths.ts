@@ -17,8 +17,8 @@ export interface LogDirPathOptions {
 }
 
 /** The paths to open, in order. Throws ConfigErrors if two of them conflict. */
-export function logDirPaths(given: readonly string[], { home, placeOf }: LogDirPathOptions): readonly string[] {
-  const paths = given.map(path => withHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
+export function logDirPaths(configured: readonly string[], { home, placeOf }: LogDirPathOptions): readonly string[] {
+  const paths = configured.map(path => withHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
   const entries = paths.map(path => ({ path, resolved: placeOf(path) }))
   const problems = entries.flatMap(({ path, resolved }, index) =>
     entries.slice(0, index).map(other => problemOf(path, resolved, other))

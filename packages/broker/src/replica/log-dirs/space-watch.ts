@@ -1,9 +1,8 @@
 // Monitors free disk space: warns when it is low, and rejects producers while it is almost exhausted.
 
-import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
+import { type Disk, DiskError, type DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
-import type { DiskLimits } from '../../config/settings/disk.ts'
-import type { DirectoryState } from './directory-state.ts'
+import type { DirectoryState, MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
 /** On small disks, these fractions cap the configured byte limits. */
@@ -24,17 +23,13 @@ export interface SpaceProbe {
   /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void
   /** Called when producers are rejected, and with null when they are accepted again. */
-  spaceRefusal(path: string, refusal: string | null): void
+  spaceRefusal(path: string, rejection: string | null): void
   /** Called when writes fail for lack of space although no limit is reached, and with null when they recover. */
   writesFailing(path: string, failing: string | null): void
 }
 
-export interface SpaceWatchOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly disk: Disk
+export interface SpaceWatchOptions extends MonitorContext<SpaceProbe> {
   readonly state: DirectoryState
-  readonly limits: () => Pick<DiskLimits, 'warnBytes' | 'refuseBytes'>
-  readonly probe: SpaceProbe
 }
 
 /**
@@ -71,10 +66,10 @@ export class SpaceWatch {
     this.#isLow = isBelow(space, warnBelow, wasLow)
     this.#isRejecting = isBelow(space, rejectBelow, wasRejecting)
     const warning = this.#isLow ? `${free}, ${warningText(warnBelow)}` : null
-    const refusal = this.#isRejecting ? `${free}, ${rejectionMessage(rejectBelow)}` : null
-    state.setSpace(warning, refusal)
+    const rejection = this.#isRejecting ? `${free}, ${rejectionMessage(rejectBelow)}` : null
+    state.setSpace(warning, rejection)
     if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
-    if (this.#isRejecting !== wasRejecting) probe.spaceRefusal(state.path, refusal)
+    if (this.#isRejecting !== wasRejecting) probe.spaceRefusal(state.path, rejection)
     return rejectBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectBelow
   }
 

@@ -1,14 +1,12 @@
 // Monitors slow fsyncs: first warns, then rejects producers, and finally exits the process.
-import { DiskError } from '@streambus/base'
-import type { DiskLimits } from '../../config/settings/disk.ts'
-import type { DirectoryState } from './directory-state.ts'
 
-export interface StallWatchOptions {
+import { DiskError } from '@streambus/base'
+import type { DirectoryState, MonitorContext } from './directory-state.ts'
+
+export interface StallWatchOptions extends MonitorContext<StallProbe> {
   readonly state: DirectoryState
   /** The duration in ms of the directory's oldest pending fsync; 0 if there is none. */
   readonly syncRunningMs: (nowMs: number) => number
-  readonly limits: () => Pick<DiskLimits, 'warnMs' | 'refuseMs' | 'exitMs'>
-  readonly probe: StallProbe
   /** The device is unresponsive, and the process must exit. */
   readonly onStuck: (error: DiskError) => void
 }
@@ -19,7 +17,7 @@ export interface StallProbe {
   /** Called once per stall, when it exceeds the first limit. */
   stalled(path: string, runningMs: number): void
   /** Called when producers are rejected, and with null when they are accepted again. */
-  stallRefusal(path: string, refusal: string | null): void
+  stallRefusal(path: string, rejection: string | null): void
   stallEnded(path: string): void
 }
 
@@ -47,30 +45,31 @@ export class StallWatch {
    * That time is not counted, because an fsync may have completed during it.
    */
   check(nowMs: number, pausedMs: number): void {
-    const { state, probe, limits } = this.#options
+    const { state, probe, limits, onStuck } = this.#options
     const { warnMs, refuseMs, exitMs } = limits()
     const runningMs = this.#runningMs(nowMs, pausedMs)
     probe.syncRunning(state.path, runningMs)
     const isOver = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
-    if (isOver(exitMs)) return this.#reportUnresponsive(runningMs, exitMs)
-    const took = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
-    const refusal = isOver(refuseMs)
-      ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
+    const pending = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
+    if (isOver(exitMs)) {
+      const message = `${pending}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
+      return onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: state.path, message }))
+    }
+    const rejection = isOver(refuseMs)
+      ? `${pending}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
       : null
-    state.setStall(
-      isOver(warnMs) ? `${took}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk` : null,
-      refusal
-    )
-    this.#report(runningMs, refusal)
+    const warning = isOver(warnMs) ? `${pending}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk` : null
+    state.setStall(warning, rejection)
+    this.#report(runningMs, rejection)
   }
 
-  #report(runningMs: number, refusal: string | null): void {
+  #report(runningMs: number, rejection: string | null): void {
     const { state, probe } = this.#options
     if (state.isStalled && !this.#isReported) probe.stalled(state.path, runningMs)
-    if ((refusal !== null) !== this.#isRejecting) probe.stallRefusal(state.path, refusal)
+    if ((rejection !== null) !== this.#isRejecting) probe.stallRefusal(state.path, rejection)
     if (!state.isStalled && this.#isReported) probe.stallEnded(state.path)
     this.#isReported = state.isStalled
-    this.#isRejecting = refusal !== null
+    this.#isRejecting = rejection !== null
   }
 
   #runningMs(nowMs: number, pausedMs: number): number {
@@ -82,12 +81,5 @@ export class StallWatch {
     let countedMs = runningMs
     for (const pause of this.#pauses) countedMs -= pause.pausedMs
     return Math.max(0, countedMs)
-  }
-
-  #reportUnresponsive(runningMs: number, exitMs: number): void {
-    const { path } = this.#options.state
-    const took = `${path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
-    const message = `${took}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
-    this.#options.onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path, message }))
   }
 }

@@ -1,8 +1,9 @@
 // The leader's side of one follower broker's fetch session.
+
 import { type ByteSource, type Clock, isFaultAt, mark, type Timer } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
-import { isUnreadable, type ReadResult } from '@streambus/storage-log'
+import { isUnreadable, type ReadOptions, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../isr-tracker.ts'
 import type { Leadership, LogEndWatcher } from '../leadership.ts'
 import { gapEnd } from '../log-gaps.ts'
@@ -158,14 +159,9 @@ export class FollowerSession implements FollowerContact {
       this.#partitions.set(topicId, requested.partition, partition)
     }
     this.#ready.delete(partition)
-    if (
-      partition.onRequest(
-        requested,
-        this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
-      )
-    ) {
-      this.#ready.add(partition)
-    } else if (partition.hasUpdates) this.committed(partition)
+    const leader = this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
+    if (partition.onRequest(requested, leader)) this.#ready.add(partition)
+    else if (partition.hasUpdates) this.committed(partition)
   }
 
   #forget(topicId: string, index: number): void {
@@ -229,11 +225,7 @@ interface PartitionResult {
   readonly read: ReadResult | null
 }
 
-interface ReadLimits {
-  readonly bytesMax: number
-  readonly minOneBatch: boolean
-  readonly bytesAtOnce: number
-}
+type ReadLimits = Required<Pick<ReadOptions, 'bytesMax' | 'minOneBatch' | 'bytesAtOnce'>>
 
 /** A lost range is no evidence that records were superseded, so a gap ends there. */
 function gapEndBeforeLoss({ log }: Replica, offset: number): number {
@@ -242,11 +234,8 @@ function gapEndBeforeLoss({ log }: Replica, offset: number): number {
 }
 
 /** The compaction field of a response. Null for partitions that were never compacted. Throws DiskError. */
-function purgeStateOf({
-  settings,
-  replicatedOffset,
-  purgedOffset
-}: Replica): Pick<PartitionResponse, 'compaction'> | null {
+function purgeStateOf(replica: Replica): Pick<PartitionResponse, 'compaction'> | null {
+  const { settings, replicatedOffset, purgedOffset } = replica
   return settings.isCompacted || purgedOffset > 0
     ? { compaction: { purgeLimit: replicatedOffset, purgedOffset } }
     : null

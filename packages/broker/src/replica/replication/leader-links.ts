@@ -38,16 +38,16 @@ export class TcpLeaderLink implements LeaderLink {
 
   async fetch(request: Input<FetchRequest>): Promise<FetchResponse> {
     this.#connection ??= this.#connect()
-    const own = this.#connection
+    const opening = this.#connection
     try {
-      const connection = await own
+      const connection = await opening
       // The request would replace the session of the link that has taken over.
       if (this.#isClosed) throw new Error(CLOSED)
       return await connection.send(fetchApi, request, FETCH_OPTIONS)
     } catch (error) {
       // The next fetch opens a new connection, and with it a new fetch session.
-      if (this.#connection === own) this.#connection = null
-      destroy(own)
+      if (this.#connection === opening) this.#connection = null
+      destroy(opening)
       throw error
     }
   }
@@ -64,19 +64,19 @@ export class TcpLeaderLink implements LeaderLink {
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')
-    const answers = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX)
-    const dial = (): Promise<Socket> => this.#dial(answers)
+    const reader = new FetchResponseReader(this.#options.pool, RESPONSE_BYTES_MAX)
+    const dial = (): Promise<Socket> => this.#dial(reader)
     const connectTimeoutMs = CONNECT_TIMEOUT_MS
-    return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers })
+    return client.Connection.open({ address, clientId: 'replica', connectTimeoutMs, clock, dial, answers: reader })
   }
 
-  async #dial(answers: FetchResponseReader): Promise<Socket> {
+  async #dial(reader: FetchResponseReader): Promise<Socket> {
     try {
-      const socket = await this.#options.dial(answers)
+      const socket = await this.#options.dial(reader)
       this.#socket = socket
-      return socket.once('close', () => answers.close())
+      return socket.once('close', () => reader.close())
     } catch (error) {
-      answers.close()
+      reader.close()
       throw error
     }
   }

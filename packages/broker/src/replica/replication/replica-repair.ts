@@ -35,10 +35,10 @@ export class ReplicaRepair {
   /** Called a few times a second. */
   tick(): void {
     const { partitions, follow, comparesLogs } = this.#options
-    for (const damaged of partitions.corruptPartitions()) {
-      const { replica, image, step } = damaged
+    for (const corrupt of partitions.corruptPartitions()) {
+      const { replica, image, step } = corrupt
       if (replica !== null) this.#report(replica)
-      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(damaged)
+      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(corrupt)
       if (step !== 'withdraw' || replica === null) continue
       mark('a corrupt follower withdraws')
       replica.beginWithdrawal()

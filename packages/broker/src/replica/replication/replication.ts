@@ -122,8 +122,8 @@ export class Replication implements ReplicationHost {
       partitions,
       alterIsr: proposal => cluster.alterIsr(proposal),
       comparesLogs: () => (cluster.protocolVersion?.() ?? 0) >= LOG_COMPARISON_VERSION,
-      follow: (...of) => this.follow(...of),
-      onFound: (...of) => this.#events.corrupt(...of)
+      follow: (...args) => this.follow(...args),
+      onFound: (...args) => this.#events.corrupt(...args)
     })
     const passMs = (): number | undefined => this.#options.limits().scrubPassMs
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })

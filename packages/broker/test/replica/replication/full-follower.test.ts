@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Replication } from '../../../src/replica/replication/replication.ts'
-import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe.ts'
+import { SILENT_REPLICATION_PROBE } from './silent-probe.ts'
 
 test('a follower whose disk is full leaves the ISR quickly, unless the disk of the leader is full too', () => {
   const full = new Set<number>()

@@ -15,8 +15,8 @@ import type {
   LeaderResponse
 } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { FollowerSessions } from '../../../src/replica/replication/follower-sessions.ts'
-import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
+import { SILENT_REPLICATION_PROBE } from './silent-probe.ts'
 
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
 export const NO_EVENTS: FollowerEvents = { truncated() {}, committedDivergence() {}, invalidBatch() {} }

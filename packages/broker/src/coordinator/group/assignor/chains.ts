@@ -29,16 +29,16 @@ class ChainSearch {
   steps = 0
   readonly #builder: AssignmentBuilder
   /** Each member's slots, by pool. */
-  readonly #held: Map<number, number[]>[]
+  readonly #owned: Map<number, number[]>[]
   /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
   readonly #doneMembers = new Set<number>()
   readonly #donePools = new Set<number>()
 
   constructor(builder: AssignmentBuilder) {
     this.#builder = builder
-    this.#held = builder.memberIds.map(() => new Map())
+    this.#owned = builder.memberIds.map(() => new Map())
     for (const [pool, { first, end }] of builder.pools.entries()) {
-      for (let slot = first; slot < end; slot++) this.#hold(builder.owner(slot), pool, slot)
+      for (let slot = first; slot < end; slot++) this.#addOwned(builder.owner(slot), pool, slot)
     }
   }
 
@@ -55,7 +55,7 @@ class ChainSearch {
     }
     for (let at = 0; at < chain.length; at++) {
       const from = (chain[at] as Link).to
-      for (const pool of this.#held[from]?.keys() ?? []) {
+      for (const pool of this.#owned[from]?.keys() ?? []) {
         this.steps++
         if (pools.has(pool)) continue
         pools.add(pool)
@@ -77,18 +77,18 @@ class ChainSearch {
 
   #shift(chain: readonly Link[], end: number): void {
     for (let link = chain[end] as Link; link.from >= 0; link = chain[link.from] as Link) {
-      const giver = (chain[link.from] as Link).to
-      const slots = this.#held[giver]?.get(link.pool) as number[]
+      const source = (chain[link.from] as Link).to
+      const slots = this.#owned[source]?.get(link.pool) as number[]
       const slot = slots.pop() as number
-      if (slots.length === 0) this.#held[giver]?.delete(link.pool)
+      if (slots.length === 0) this.#owned[source]?.delete(link.pool)
       this.#builder.assignSlot(slot, link.to)
-      this.#hold(link.to, link.pool, slot)
+      this.#addOwned(link.to, link.pool, slot)
     }
   }
 
-  #hold(member: number, pool: number, slot: number): void {
-    const slots = this.#held[member]?.get(pool)
-    if (slots === undefined) this.#held[member]?.set(pool, [slot])
+  #addOwned(member: number, pool: number, slot: number): void {
+    const slots = this.#owned[member]?.get(pool)
+    if (slots === undefined) this.#owned[member]?.set(pool, [slot])
     else slots.push(slot)
   }
 }

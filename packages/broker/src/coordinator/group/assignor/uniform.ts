@@ -26,7 +26,7 @@ function assign(spec: AssignmentSpec): ReadonlyMap<string, MemberAssignment> {
  */
 function assignHomogeneous(builder: AssignmentBuilder): void {
   const quotas = quotasOf(builder)
-  releaseSurplus(builder, quotas)
+  unassignAboveQuota(builder, quotas)
   assignRoundRobin(builder, quotas)
 }
 
@@ -46,9 +46,9 @@ function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
 }
 
 /** Unassigns a member's partitions above its quota, starting with the topics of which it has the most. */
-function releaseSurplus(builder: AssignmentBuilder, quotas: Int32Array): void {
+function unassignAboveQuota(builder: AssignmentBuilder, quotas: Int32Array): void {
   /** Each member's slots, with their rank among that member's slots of the same topic. */
-  const held = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
+  const owned = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
   for (const { first, end } of builder.topics) {
     const ranks = new Map<number, number>()
     for (let slot = first; slot < end; slot++) {
@@ -56,10 +56,10 @@ function releaseSurplus(builder: AssignmentBuilder, quotas: Int32Array): void {
       if (member === UNASSIGNED || builder.load(member) <= (quotas[member] as number)) continue
       const rank = ranks.get(member) ?? 0
       ranks.set(member, rank + 1)
-      held[member]?.push({ slot, rank })
+      owned[member]?.push({ slot, rank })
     }
   }
-  for (const [member, slots] of held.entries()) {
+  for (const [member, slots] of owned.entries()) {
     slots.sort((a, b) => a.rank - b.rank || a.slot - b.slot)
     for (const { slot } of slots.slice(quotas[member])) builder.assignSlot(slot, UNASSIGNED)
   }
@@ -106,26 +106,26 @@ function mostConstrainedFirst({ pools }: AssignmentBuilder): SlotPool[] {
 }
 
 function assignUnowned(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): void {
-  const takers = leastLoaded(builder, subscribers)
+  const targets = leastLoaded(builder, subscribers)
   for (let slot = first; slot < end; slot++) {
-    if (builder.owner(slot) === UNASSIGNED) builder.assignSlot(slot, takers.next().value as number)
+    if (builder.owner(slot) === UNASSIGNED) builder.assignSlot(slot, targets.next().value as number)
   }
 }
 
 /** Balances one pool. Returns true if a slot moved. */
 function balance(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): boolean {
-  const held = new Map<number, number[]>()
+  const owned = new Map<number, number[]>()
   for (let slot = first; slot < end; slot++) {
-    const slots = held.get(builder.owner(slot))
-    if (slots === undefined) held.set(builder.owner(slot), [slot])
+    const slots = owned.get(builder.owner(slot))
+    if (slots === undefined) owned.set(builder.owner(slot), [slot])
     else slots.push(slot)
   }
-  const takers = leastLoaded(builder, subscribers)
+  const targets = leastLoaded(builder, subscribers)
   let moved = false
-  for (const giver of mostLoaded(builder, held)) {
-    const taker = takers.next().value as number
-    if (builder.load(giver) - builder.load(taker) < 2) break
-    builder.assignSlot(held.get(giver)?.pop() as number, taker)
+  for (const source of mostLoaded(builder, owned)) {
+    const target = targets.next().value as number
+    if (builder.load(source) - builder.load(target) < 2) break
+    builder.assignSlot(owned.get(source)?.pop() as number, target)
     moved = true
   }
   return moved
@@ -141,15 +141,15 @@ function* leastLoaded({ loads }: AssignmentBuilder, members: readonly number[]):
   }
 }
 
-/** Repeatedly yields the most loaded member with slots in `held`. The caller must take one slot from it each time. */
-function* mostLoaded({ loads }: AssignmentBuilder, held: ReadonlyMap<number, readonly number[]>): Generator<number> {
+/** Repeatedly yields the most loaded member with slots in `owned`. The caller must take one slot from it each time. */
+function* mostLoaded({ loads }: AssignmentBuilder, owned: ReadonlyMap<number, readonly number[]>): Generator<number> {
   const load = (at: number) => loads[order[at] as number] as number
-  const order = [...held.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)
+  const order = [...owned.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)
   if (order.length === 0) return
   for (let level = load(0), end = 0; level > 0; level--) {
     while (end < order.length && load(end) >= level) end++
     for (let at = 0; at < end; at++) {
-      if ((held.get(order[at] as number)?.length ?? 0) > 0) yield order[at] as number
+      if ((owned.get(order[at] as number)?.length ?? 0) > 0) yield order[at] as number
     }
   }
 }

@@ -1,37 +1,29 @@
 // Handles join, sync, heartbeat and leave requests from members of classic groups.
 
-import { assert, type Prng } from '@streambus/base'
+import { assert } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
+import type { ProtocolContext } from '../group-context.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import {
   ClassicMember,
   type JoinResponse,
-  type MemberProtocol,
+  type MemberMetadata,
   newMemberId,
   type SyncResponse
 } from './classic-member.ts'
-import { joinFailure, joinResponse, memberList, Rebalance, type RebalanceOptions } from './rebalance.ts'
+import { joinFailure, joinResponse, memberList, Rebalance } from './rebalance.ts'
 
-export interface JoinRequest {
+export interface JoinRequest extends MemberMetadata {
   readonly apiVersion: number
-  readonly clientId: string
-  readonly clientHost: string
-  readonly memberId: string
-  readonly instanceId: string | null
-  readonly sessionTimeoutMs: number
-  readonly rebalanceTimeoutMs: number
   readonly protocolType: string
-  readonly protocols: readonly MemberProtocol[]
 }
 
-export interface SyncRequest {
+export interface SyncRequest extends MemberIdentity {
   readonly generation: number
-  readonly memberId: string
-  readonly instanceId: string | null
   /** Null if the request omits it. */
   readonly protocolType: string | null
   readonly protocol: string | null
@@ -43,8 +35,8 @@ export interface MemberIdentity {
   readonly instanceId: string | null
 }
 
-type JoinReply = (response: JoinResponse) => void
-type SyncReply = (response: SyncResponse) => void
+export type JoinReply = (response: JoinResponse) => void
+export type SyncReply = (response: SyncResponse) => void
 
 /** From this JoinGroup version, a new member must first obtain an id, so a lost response leaks no member (KIP-394). */
 export const KNOWN_MEMBER_ID_VERSION = 4
@@ -52,12 +44,12 @@ export const KNOWN_MEMBER_ID_VERSION = 4
 const SKIP_ASSIGNMENT_VERSION = 9
 
 export class ClassicGroupManager {
-  readonly #options: RebalanceOptions & { readonly prng: Prng }
+  readonly #context: ProtocolContext<ClassicGroup>
   readonly #rebalance: Rebalance
 
-  constructor(options: RebalanceOptions & { readonly prng: Prng }) {
-    this.#options = options
-    this.#rebalance = new Rebalance(options)
+  constructor(context: ProtocolContext<ClassicGroup>) {
+    this.#context = context
+    this.#rebalance = new Rebalance(context)
   }
 
   forceRebalance(group: ClassicGroup, nowMs: number): GroupResult {
@@ -133,8 +125,8 @@ export class ClassicGroupManager {
       this.#rebalance.remove(group, memberId)
       return errorName
     })
-    if (!hasLeft) return { records: [], response }
-    return { ...this.#afterLeave(group, nowMs), response }
+    if (!hasLeft || group.isEmpty) return { records: [], response }
+    return { ...this.#rebalance.memberChanged(group, { reason: 'member_left', nowMs }), response }
   }
 
   /**
@@ -157,11 +149,6 @@ export class ClassicGroupManager {
     }
   }
 
-  #afterLeave(group: ClassicGroup, nowMs: number): GroupResult {
-    if (group.isEmpty) return nothing()
-    return this.#rebalance.memberChanged(group, { reason: 'member_left', nowMs })
-  }
-
   /** Admin clients remove static members by instance id, without a member id. */
   #resolve(group: ClassicGroup, { memberId, instanceId }: MemberIdentity): { memberId: string; errorName: ErrorName } {
     if (memberId === '') {
@@ -180,7 +167,7 @@ export class ClassicGroupManager {
 
   /** During the join phase only rejoined members count, so a lowered group.max.size rejects the last ones to rejoin. */
   #hasCapacityFor(group: ClassicGroup, memberId: string): boolean {
-    const { membersMax } = this.#options.settings()
+    const { membersMax } = this.#context.settings()
     const member = group.members.get(memberId)
     switch (group.state) {
       case 'Empty':
@@ -195,7 +182,7 @@ export class ClassicGroupManager {
 
   #joinAsNew(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const { instanceId, apiVersion } = request
-    const memberId = newMemberId(request, this.#options.prng)
+    const memberId = newMemberId(request, this.#context.prng)
     if (instanceId !== null) {
       const oldId = group.staticMemberId(instanceId)
       const member = oldId === undefined ? undefined : group.members.get(oldId)
@@ -308,7 +295,7 @@ export class ClassicGroupManager {
 
   #report(group: ClassicGroup, event: MemberEvent, memberId: string): void {
     const member = group.members.get(memberId)
-    if (member !== undefined) this.#options.probe.member(group.groupId, event, member)
+    if (member !== undefined) this.#context.probe.member(group.groupId, event, member)
   }
 }
 

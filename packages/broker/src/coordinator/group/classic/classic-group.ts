@@ -121,7 +121,7 @@ export class ClassicGroup implements Group {
     this.pendingMembers.delete(memberId)
     this.pendingSync.delete(memberId)
     if (member !== undefined && member.instanceId !== null) this.#memberIdOf.delete(member.instanceId)
-    if (this.leaderId === memberId) this.leaderId = firstKey(this.members)
+    if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null
   }
 
   /** Gives a static member a new id and keeps its join order. The caller must fail the old id's pending requests. */
@@ -293,10 +293,8 @@ export class ClassicGroup implements Group {
     for (const stored of value.members) {
       const protocols = value.protocol === null ? [] : [{ name: value.protocol, metadata: stored.subscription }]
       const member = new ClassicMember({
-        memberId: stored.memberId,
+        ...stored,
         instanceId: stored.groupInstanceId,
-        clientId: stored.clientId,
-        clientHost: stored.clientHost,
         sessionTimeoutMs: stored.sessionTimeout,
         rebalanceTimeoutMs: stored.rebalanceTimeout === -1 ? stored.sessionTimeout : stored.rebalanceTimeout,
         protocols
@@ -335,9 +333,4 @@ export class ClassicGroup implements Group {
 
 function unknownMember(groupId: string, memberId: string): CoordinatorError {
   return new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${memberId}'`)
-}
-
-function firstKey(map: ReadonlyMap<string, unknown>): string | null {
-  for (const key of map.keys()) return key
-  return null
 }

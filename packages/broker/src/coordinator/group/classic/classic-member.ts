@@ -25,6 +25,12 @@ export function newMemberId(
   return `${(instanceId ?? clientId).slice(0, MEMBER_ID_PREFIX_MAX)}-${randomUuid(prng)}`
 }
 
+/** The fields that a member's JoinGroup request sets. */
+export type MemberMetadata = Pick<
+  ClassicMember,
+  'memberId' | 'instanceId' | 'clientId' | 'clientHost' | 'sessionTimeoutMs' | 'rebalanceTimeoutMs' | 'protocols'
+>
+
 export class ClassicMember {
   memberId: string
   readonly instanceId: string | null
@@ -42,22 +48,14 @@ export class ClassicMember {
   joinReply: ((response: JoinResponse) => void) | null = null
   syncReply: ((response: SyncResponse) => void) | null = null
 
-  constructor(of: {
-    readonly memberId: string
-    readonly instanceId: string | null
-    readonly clientId: string
-    readonly clientHost: string
-    readonly sessionTimeoutMs: number
-    readonly rebalanceTimeoutMs: number
-    readonly protocols: readonly MemberProtocol[]
-  }) {
-    this.memberId = of.memberId
-    this.instanceId = of.instanceId
-    this.clientId = of.clientId
-    this.clientHost = of.clientHost
-    this.sessionTimeoutMs = of.sessionTimeoutMs
-    this.rebalanceTimeoutMs = of.rebalanceTimeoutMs
-    this.protocols = of.protocols
+  constructor(metadata: MemberMetadata) {
+    this.memberId = metadata.memberId
+    this.instanceId = metadata.instanceId
+    this.clientId = metadata.clientId
+    this.clientHost = metadata.clientHost
+    this.sessionTimeoutMs = metadata.sessionTimeoutMs
+    this.rebalanceTimeoutMs = metadata.rebalanceTimeoutMs
+    this.protocols = metadata.protocols
   }
 
   metadataFor(protocol: string | null): Buffer {
@@ -93,7 +91,7 @@ export class ClassicMember {
 /** The topics in a classic consumer's subscription; null if the metadata cannot be decoded. */
 export function subscribedTopics(metadata: Buffer): readonly string[] | null {
   // Version 0 is a prefix of every later version, and includes the topics.
-  return ifReadable(() => decodeSubscription(metadata, 0).topics)
+  return tryDecode(() => decodeSubscription(metadata, 0).topics)
 }
 
 /**
@@ -102,12 +100,12 @@ export function subscribedTopics(metadata: Buffer): readonly string[] | null {
  */
 export function assignedPartitions(assignment: Buffer): ReadonlyMap<string, readonly number[]> | null {
   if (assignment.length === 0) return new Map()
-  return ifReadable(() => {
+  return tryDecode(() => {
     return new Map(decodeAssignment(assignment).partitions.map(({ topic, partitions }) => [topic, partitions]))
   })
 }
 
-function ifReadable<T>(read: () => T): T | null {
+function tryDecode<T>(read: () => T): T | null {
   try {
     return read()
   } catch (error) {

@@ -1,11 +1,10 @@
 // Runs the rebalances of classic groups, and the timers for them and for the members' sessions.
 
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { GroupRecord } from '@streambus/protocol/group-records'
-import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
-import type { GroupProbe, RebalanceReason } from '../group-probe.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { ProtocolContext } from '../group-context.ts'
+import type { RebalanceReason } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember, JoinResponse } from './classic-member.ts'
 
@@ -13,24 +12,16 @@ import type { ClassicMember, JoinResponse } from './classic-member.ts'
 const NEW_MEMBER_JOIN_MS = 300_000
 const EMPTY = Buffer.alloc(0)
 
-export interface RebalanceOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly probe: GroupProbe
-  /** Looks up a classic group. Timers use it because their group may have been deleted or converted. */
-  readonly find: (groupId: string) => ClassicGroup | undefined
-}
-
 /**
  * Drives the two phases of a rebalance. The join phase lasts until all members have rejoined or the rebalance timeout
  * expires. The sync phase lasts until all members have sent SyncGroup.
  */
 export class Rebalance {
-  readonly #options: RebalanceOptions
+  readonly #context: ProtocolContext<ClassicGroup>
   readonly #rebalanceStarts = new WeakMap<ClassicGroup, { readonly atMs: number; readonly reason: RebalanceReason }>()
 
-  constructor(options: RebalanceOptions) {
-    this.#options = options
+  constructor(context: ProtocolContext<ClassicGroup>) {
+    this.#context = context
   }
 
   /** Starts or advances a rebalance after a member was added, updated or removed. */
@@ -41,14 +32,15 @@ export class Rebalance {
 
   /** Moves the group to PreparingRebalance, in which every member must rejoin. */
   prepare(group: ClassicGroup, { reason, nowMs }: Cause): GroupResult {
-    const { timers, settings, probe } = this.#options
+    const { timers, settings, probe } = this.#context
     if (group.state === 'CompletingRebalance') this.failSyncs(group, 'REBALANCE_IN_PROGRESS')
-    this.#endSyncPhase(group)
+    group.pendingSync.clear()
+    timers.cancel(syncKey(group))
     const isInitial = group.state === 'Empty'
     group.transitionTo('PreparingRebalance', nowMs)
     this.#rebalanceStarts.set(group, { atMs: nowMs, reason })
     probe.rebalanceStarted(group.groupId, group.generation, reason)
-    if (!isInitial) return this.#completeOrWait(group, nowMs)
+    if (!isInitial) return group.haveAllJoined ? this.#complete(group, nowMs) : this.#awaitJoins(group)
     // The initial delay lets members that start together join in a single rebalance.
     const delayMs = settings().initialRebalanceDelayMs
     const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0)
@@ -74,7 +66,7 @@ export class Rebalance {
     this.#rebalanceStarts.delete(group)
     if (start === undefined) return
     const { reason, atMs } = start
-    this.#options.probe.rebalanceEnded(group.groupId, group.generation, { reason, tookMs: nowMs - atMs })
+    this.#context.probe.rebalanceEnded(group.groupId, group.generation, { reason, tookMs: nowMs - atMs })
   }
 
   failSyncs(group: ClassicGroup, error: ErrorName): void {
@@ -84,7 +76,7 @@ export class Rebalance {
 
   synced(group: ClassicGroup, memberId: string): void {
     group.pendingSync.delete(memberId)
-    if (group.pendingSync.size === 0) this.#options.timers.cancel(syncKey(group))
+    if (group.pendingSync.size === 0) this.#context.timers.cancel(syncKey(group))
   }
 
   /** Restarts the member's session timeout. */
@@ -100,7 +92,7 @@ export class Rebalance {
 
   /** Removes the member and fails its pending requests with UNKNOWN_MEMBER_ID, so that its client rejoins. */
   remove(group: ClassicGroup, memberId: string): void {
-    const { timers } = this.#options
+    const { timers } = this.#context
     timers.cancel(sessionKey(group, memberId))
     const member = group.members.get(memberId)
     member?.completeJoin(joinFailure('UNKNOWN_MEMBER_ID'))
@@ -109,29 +101,25 @@ export class Rebalance {
   }
 
   cancelSessionTimeout(group: ClassicGroup, memberId: string): void {
-    this.#options.timers.cancel(sessionKey(group, memberId))
+    this.#context.timers.cancel(sessionKey(group, memberId))
   }
 
   /** Cancels all timers of the group. */
   forget(group: ClassicGroup): void {
-    const { timers } = this.#options
+    const { timers } = this.#context
     for (const memberId of [...group.members.keys(), ...group.pendingMembers])
       timers.cancel(sessionKey(group, memberId))
     timers.cancel(joinKey(group))
     timers.cancel(syncKey(group))
   }
 
-  #completeOrWait(group: ClassicGroup, nowMs: number): GroupResult {
-    if (group.haveAllJoined) return this.#complete(group, nowMs)
-    this.#options.timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs =>
-      this.#onJoinTimeout(group.groupId, laterMs)
-    )
+  #awaitJoins(group: ClassicGroup): GroupResult {
+    const { timers, find } = this.#context
+    timers.set(joinKey(group), group.rebalanceTimeoutMs, nowMs => {
+      const current = find(group.groupId)
+      return current?.state === 'PreparingRebalance' ? this.#complete(current, nowMs) : nothing()
+    })
     return nothing()
-  }
-
-  #onJoinTimeout(groupId: string, nowMs: number): GroupResult {
-    const group = this.#options.find(groupId)
-    return group?.state === 'PreparingRebalance' ? this.#complete(group, nowMs) : nothing()
   }
 
   #onInitialDelayExpired(
@@ -139,19 +127,19 @@ export class Rebalance {
     { delayMs, leftMs }: { delayMs: number; leftMs: number },
     nowMs: number
   ): GroupResult {
-    const group = this.#options.find(groupId)
+    const group = this.#context.find(groupId)
     if (group?.state !== 'PreparingRebalance') return nothing()
     if (!group.hasNewMember || leftMs === 0) return this.#complete(group, nowMs)
     group.hasNewMember = false
-    const next = Math.min(this.#options.settings().initialRebalanceDelayMs, leftMs)
+    const next = Math.min(this.#context.settings().initialRebalanceDelayMs, leftMs)
     const after = { delayMs: next, leftMs: Math.max(leftMs - delayMs, 0) }
-    this.#options.timers.set(joinKey(group), next, laterMs => this.#onInitialDelayExpired(groupId, after, laterMs))
+    this.#context.timers.set(joinKey(group), next, laterMs => this.#onInitialDelayExpired(groupId, after, laterMs))
     return nothing()
   }
 
   /** Ends the join phase. Dynamic members that have not rejoined are removed; static members stay. */
   #complete(group: ClassicGroup, nowMs: number): GroupResult {
-    const { timers, probe } = this.#options
+    const { timers, probe } = this.#context
     timers.cancel(joinKey(group))
     for (const member of group.members.values()) {
       if (member.joinReply !== null || member.instanceId !== null) continue
@@ -160,8 +148,7 @@ export class Rebalance {
     }
     if (group.members.size > 0 && !group.electJoinedLeader()) {
       // Only static members remain and none has rejoined. Wait until one rejoins or their sessions expire.
-      timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs => this.#onJoinTimeout(group.groupId, laterMs))
-      return nothing()
+      return this.#awaitJoins(group)
     }
     group.hasNewMember = false
     group.beginGeneration(nowMs)
@@ -185,12 +172,12 @@ export class Rebalance {
 
   /** Removes members that joined but never sent SyncGroup, because their partitions would not be consumed. */
   #onSyncTimeout(groupId: string, generation: number, nowMs: number): GroupResult {
-    const group = this.#options.find(groupId)
+    const group = this.#context.find(groupId)
     if (group === undefined || group.generation !== generation || group.pendingSync.size === 0) return nothing()
     if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return nothing()
     for (const memberId of group.pendingSync) {
       const member = group.members.get(memberId)
-      if (member !== undefined) this.#options.probe.member(groupId, 'expired', member)
+      if (member !== undefined) this.#context.probe.member(groupId, 'expired', member)
       this.remove(group, memberId)
     }
     return this.prepare(group, { reason: 'sync_timeout', nowMs })
@@ -198,12 +185,12 @@ export class Rebalance {
 
   #expectHeartbeat(group: ClassicGroup, memberId: string, timeoutMs: number): void {
     const { groupId } = group
-    const decide = (nowMs: number): GroupResult => this.#onSessionTimeout(groupId, memberId, nowMs)
-    this.#options.timers.set(sessionKey(group, memberId), timeoutMs, decide)
+    const operation = (nowMs: number): GroupResult => this.#onSessionTimeout(groupId, memberId, nowMs)
+    this.#context.timers.set(sessionKey(group, memberId), timeoutMs, operation)
   }
 
   #onSessionTimeout(groupId: string, memberId: string, nowMs: number): GroupResult {
-    const { find, probe } = this.#options
+    const { find, probe } = this.#context
     const group = find(groupId)
     if (group === undefined) return nothing()
     const member = group.members.get(memberId)
@@ -216,11 +203,6 @@ export class Rebalance {
     probe.member(groupId, 'expired', member)
     this.remove(group, memberId)
     return this.memberChanged(group, { reason: 'member_expired', nowMs })
-  }
-
-  #endSyncPhase(group: ClassicGroup): void {
-    group.pendingSync.clear()
-    this.#options.timers.cancel(syncKey(group))
   }
 
   #completeSyncs(group: ClassicGroup, error: ErrorName): void {

@@ -1,8 +1,10 @@
 // Decides what one heartbeat changes: the group's epoch, its target assignment and the member's partitions.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { PartitionAssignor } from '../assignor/assignor.ts'
+import { rangeAssignor } from '../assignor/range.ts'
+import { uniformAssignor } from '../assignor/uniform.ts'
+import type { GroupContext } from '../group-context.ts'
 import type { RebalanceReason } from '../group-probe.ts'
-import type { GroupTiming } from '../group-settings.ts'
 import { type ConsumerGroup, preferredAssignor } from './consumer-group.ts'
 import { type ConsumerMember, withEpochs } from './consumer-member.ts'
 import {
@@ -14,26 +16,14 @@ import {
   targetRecord
 } from './consumer-records.ts'
 import { reconcile } from './reconcile.ts'
-import {
-  type GroupTopics,
-  metadataHash,
-  type Regexes,
-  subscribedNames,
-  subscriptionsOf,
-  topicIdsOf
-} from './subscriptions.ts'
+import { metadataHash, type Regexes, subscribedNames, subscriptionsOf, topicIdsOf } from './subscriptions.ts'
 import { computeTarget } from './target-assignment.ts'
 import { NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
 /** Above this member count, the interval between target assignments grows with the group. */
 const SMALL_GROUP = 100
 
-export interface AdvanceOptions {
-  readonly topics: GroupTopics
-  readonly timing: (groupId: string) => GroupTiming
-  /** Looks up an assignor by name, and falls back to the default. */
-  readonly assignorOf: (name: string) => PartitionAssignor
-}
+const ASSIGNORS = new Map([uniformAssignor, rangeAssignor].map(assignor => [assignor.name, assignor]))
 
 /** The change that one heartbeat makes to a member. */
 export interface MemberUpdate {
@@ -68,7 +58,7 @@ interface Members {
  * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
  * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
-export function advance(options: AdvanceOptions, group: ConsumerGroup, step: MemberUpdate): HeartbeatOutcome {
+export function advance(context: GroupContext, group: ConsumerGroup, step: MemberUpdate): HeartbeatOutcome {
   const { before, after, replaced, nowMs } = step
   const { groupId } = group
   const records: GroupRecord[] = []
@@ -79,19 +69,19 @@ export function advance(options: AdvanceOptions, group: ConsumerGroup, step: Mem
   const subscriptionChanged = !isSameSubscription(before, after)
   let all: ReadonlyMap<string, ConsumerMember> | null = null
   const members = (): ReadonlyMap<string, ConsumerMember> => (all ??= membersWith(group, step))
-  const { epoch, reason, hash } = groupEpoch(options, group, { ...step, isNew, subscriptionChanged, members })
+  const { epoch, reason, hash } = groupEpoch(context, group, { ...step, isNew, subscriptionChanged, members })
   if (reason !== null) records.push(epochRecord(groupId, epoch, hash))
 
-  const waitMs = epoch <= group.assignmentEpoch ? 0 : untilNextTarget(options, group, after, nowMs)
+  const waitMs = epoch <= group.assignmentEpoch ? 0 : untilNextTarget(context, group, after, nowMs)
   const hasTarget = epoch <= group.assignmentEpoch || waitMs > 0
   const target = hasTarget
     ? group.targetOf((replaced ?? after).memberId)
-    : newTarget(options, group, { ...step, members }, records)
+    : newTarget(context, group, { ...step, members }, records)
   if (!hasTarget) records.push(targetEpochRecord(groupId, epoch, nowMs))
   else if (replaced !== null) records.push(targetRecord(groupId, after.memberId, target))
 
   const targetEpoch = hasTarget ? group.assignmentEpoch : epoch
-  const member = reconcileMember(options, group, { ...step, targetEpoch, target, subscriptionChanged })
+  const member = reconcileMember(context, group, { ...step, targetEpoch, target, subscriptionChanged })
   if (member !== after || isNew) records.push(currentAssignmentRecord(groupId, member))
   return { records, member, reason, waitMs }
 }
@@ -104,7 +94,7 @@ export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<Memb
 }
 
 function groupEpoch(
-  { topics }: AdvanceOptions,
+  { topics }: GroupContext,
   group: ConsumerGroup,
   step: MemberUpdate & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
@@ -129,7 +119,7 @@ function groupEpoch(
  * would otherwise compute one each. Classic protocol members cannot wait.
  */
 function untilNextTarget(
-  { timing }: AdvanceOptions,
+  { timing }: GroupContext,
   { groupId, members, assignedMs }: ConsumerGroup,
   { classic }: ConsumerMember,
   nowMs: number
@@ -141,7 +131,7 @@ function untilNextTarget(
 
 /** Computes a target assignment, appends its changes to `records`, and returns this member's target. */
 function newTarget(
-  { topics, assignorOf }: AdvanceOptions,
+  { topics, settings }: GroupContext,
   group: ConsumerGroup,
   step: MemberUpdate & Members,
   records: GroupRecord[]
@@ -149,8 +139,9 @@ function newTarget(
   const { after, replaced, regexes } = step
   const { groupId } = group
   const members = step.members()
+  const preferred = ASSIGNORS.get(preferredAssignor(members.values()))
   const { target, changed, removed } = computeTarget({
-    assignor: assignorOf(preferredAssignor(members.values())),
+    assignor: preferred ?? ASSIGNORS.get(settings().consumer.assignors[0] ?? '') ?? uniformAssignor,
     members: subscriptionsOf(members, regexes, topics),
     target: group.targets,
     replaced: new Map(replaced === null ? [] : [[after.memberId, replaced.memberId]]),
@@ -164,7 +155,7 @@ function newTarget(
 }
 
 function reconcileMember(
-  { topics }: AdvanceOptions,
+  { topics }: GroupContext,
   group: ConsumerGroup,
   update: MemberUpdate & { targetEpoch: number; target: TopicPartitions; subscriptionChanged: boolean }
 ): ConsumerMember {

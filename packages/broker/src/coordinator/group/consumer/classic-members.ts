@@ -5,52 +5,40 @@ import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from 
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import {
+  type JoinReply,
   type JoinRequest,
   KNOWN_MEMBER_ID_VERSION,
   type MemberIdentity,
+  type SyncReply,
   type SyncRequest
 } from '../classic/classic-group-manager.ts'
-import { type JoinResponse, newMemberId, type SyncResponse } from '../classic/classic-member.ts'
+import { newMemberId } from '../classic/classic-member.ts'
 import { joinFailure } from '../classic/rebalance.ts'
 import { CONSUMER_PROTOCOL_TYPE, type GroupResult } from '../group.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
-import {
-  advanceMember,
-  type ConsumerGroupManagerOptions,
-  checkGroupSize,
-  replaceStaticMember
-} from './consumer-group-manager.ts'
+import { advanceMember, type ConsumerContext, checkGroupSize, replaceStaticMember } from './consumer-group-manager.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
-import type { Migration } from './migration.ts'
+import { downgrade } from './migration.ts'
 import { byTopicId, byTopicName } from './topic-partitions.ts'
-
-export interface ClassicMembersOptions extends ConsumerGroupManagerOptions {
-  readonly migration: Migration
-}
 
 /**
  * Serves classic members during an online migration (KIP-848). JoinGroup acts as a heartbeat with a subscription, and
  * SyncGroup fetches the assignment. A member that must revoke or can receive partitions is made to rejoin.
  */
 export class ClassicMembers {
-  readonly #options: ClassicMembersOptions
+  readonly #context: ConsumerContext
 
-  constructor(options: ClassicMembersOptions) {
-    this.#options = options
+  constructor(context: ConsumerContext) {
+    this.#context = context
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  join(
-    group: ConsumerGroup,
-    request: JoinRequest,
-    reply: (response: JoinResponse) => void,
-    nowMs: number
-  ): GroupResult {
-    const { prng, timeouts, probe, topics, migration } = this.#options
+  join(group: ConsumerGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
+    const { prng, timeouts, probe, topics } = this.#context
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
     const isUnknown = request.memberId === ''
     const memberId = isUnknown ? newMemberId(request, prng) : request.memberId
-    checkGroupSize(this.#options, group, memberId)
+    checkGroupSize(this.#context, group, memberId)
     const [protocol] = request.protocols
     if (protocol === undefined || !supports(group, request)) throw inconsistent(`of member ${memberId}`)
     if (isUnknown && instanceId === null && apiVersion >= KNOWN_MEMBER_ID_VERSION) {
@@ -61,10 +49,10 @@ export class ClassicMembers {
     const { before, replaced } = resolveMember(group, { memberId, instanceId, isUnknown })
     const after = joined(before, request, subscription)
     const owned = byTopicId(subscription.ownedPartitions, topics)
-    const { records, member, reason } = advanceMember(this.#options, group, { before, after, replaced, owned, nowMs })
+    const { records, member, reason } = advanceMember(this.#context, group, { before, after, replaced, owned, nowMs })
 
     const { groupId, epoch } = group
-    const classicRecords = replaced && migration.downgrade(group, [replaced], { by: member, nowMs })
+    const classicRecords = replaced && downgrade(this.#context, group, [replaced], { replacement: member, nowMs })
     if (classicRecords === null) {
       timeouts.touch(groupId, member)
       timeouts.expectSync(groupId, { ...member, rebalanceTimeoutMs })
@@ -91,8 +79,8 @@ export class ClassicMembers {
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  sync(group: ConsumerGroup, request: SyncRequest, reply: (response: SyncResponse) => void): GroupResult {
-    const { timeouts, topics } = this.#options
+  sync(group: ConsumerGroup, request: SyncRequest, reply: SyncReply): GroupResult {
+    const { timeouts, topics } = this.#context
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
     const [first] = classic.protocols
@@ -113,7 +101,7 @@ export class ClassicMembers {
 
   /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
   heartbeat(group: ConsumerGroup, identity: MemberIdentity, generation: number): void {
-    const { timeouts } = this.#options
+    const { timeouts } = this.#context
     const { member } = classicMember(group, identity, generation)
     timeouts.touch(group.groupId, member)
     const isBehind = member.memberEpoch < group.epoch
@@ -137,7 +125,7 @@ export class ClassicMembers {
     })
     if (removed.size === 0) return { records: [], response }
     const removal = { event: 'left', reason: 'member_left', nowMs } as const
-    return { ...this.#options.timeouts.remove(group, [...removed], removal), response }
+    return { ...this.#context.timeouts.remove(group, [...removed], removal), response }
   }
 }
 
@@ -146,8 +134,8 @@ function resolveMember(
   { memberId, instanceId, isUnknown }: { memberId: string; instanceId: string | null; isUnknown: boolean }
 ): { before: ConsumerMember; replaced: ConsumerMember | null } {
   if (instanceId !== null && !isUnknown) return { before: group.staticMemberFor(instanceId, memberId), replaced: null }
-  const present = instanceId === null ? undefined : group.staticMember(instanceId)
-  if (present !== undefined) return replaceStaticMember(present, { memberId, instanceId, isClassic: true })
+  const existing = instanceId === null ? undefined : group.staticMember(instanceId)
+  if (existing !== undefined) return replaceStaticMember(existing, { memberId, instanceId, isClassic: true })
   return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
 }
 

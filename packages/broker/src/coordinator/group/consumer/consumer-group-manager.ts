@@ -1,14 +1,10 @@
 // Handles heartbeats from members of consumer protocol groups, including those that join or leave.
 
-import type { Prng } from '@streambus/base'
-import type { GroupRecord } from '@streambus/protocol/group-records'
 import { randomUuid } from '../../../metadata/uuid.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { ShardTimers } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
-import type { GroupProbe } from '../group-probe.ts'
-import type { GroupSettings } from '../group-settings.ts'
-import { type AdvanceOptions, advance, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
+import type { GroupContext } from '../group-context.ts'
+import { advance, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
 import { currentAssignmentRecord } from './consumer-records.ts'
@@ -23,11 +19,7 @@ import type { MemberTimeouts } from './member-timeouts.ts'
 import type { RegexRefresh } from './regex-refresh.ts'
 import { includesAll, isSame, NO_PARTITIONS } from './topic-partitions.ts'
 
-export interface ConsumerGroupManagerOptions extends AdvanceOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly settings: () => GroupSettings
-  readonly prng: Prng
-  readonly probe: GroupProbe
+export interface ConsumerContext extends GroupContext {
   readonly timeouts: MemberTimeouts
   readonly regexes: RegexRefresh
 }
@@ -35,20 +27,20 @@ export interface ConsumerGroupManagerOptions extends AdvanceOptions {
 type HeartbeatResult = GroupResult<HeartbeatResponse>
 
 export class ConsumerGroupManager {
-  readonly #options: ConsumerGroupManagerOptions
+  readonly #context: ConsumerContext
 
-  constructor(options: ConsumerGroupManagerOptions) {
-    this.#options = options
+  constructor(context: ConsumerContext) {
+    this.#context = context
   }
 
   /** `group` may be new and not stored yet. Throws CoordinatorError. */
   heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
-    const { timeouts, prng, timing, probe } = this.#options
+    const { timeouts, prng, timing, probe } = this.#context
     const memberId = request.memberId === '' ? randomUuid(prng) : request.memberId
-    checkGroupSize(this.#options, group, memberId)
+    checkGroupSize(this.#context, group, memberId)
     const { before, replaced } = this.#resolveMember(group, { ...request, memberId })
     const after = withHeartbeat(before, request)
-    const { records, member, reason, waitMs } = advanceMember(this.#options, group, {
+    const { records, member, reason, waitMs } = advanceMember(this.#context, group, {
       before,
       after,
       replaced,
@@ -80,7 +72,7 @@ export class ConsumerGroupManager {
 
   /** Throws CoordinatorError. */
   leave(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
-    const { timeouts } = this.#options
+    const { timeouts } = this.#context
     const { memberId, memberEpoch, instanceId } = request
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     const response = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
@@ -95,11 +87,12 @@ export class ConsumerGroupManager {
   #resolveMember(group: ConsumerGroup, request: ConsumerHeartbeat) {
     const { memberId, memberEpoch, instanceId, owned } = request
     const isJoin = memberEpoch === JOIN_EPOCH
-    const present = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)
-    if (isJoin && present === undefined) {
+    const existing = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)
+    if (isJoin && existing === undefined) {
       return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
     }
-    if (isJoin && present !== undefined && present.memberId !== memberId) return replaceStaticMember(present, request)
+    if (isJoin && existing !== undefined && existing.memberId !== memberId)
+      return replaceStaticMember(existing, request)
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     if (!isJoin) checkEpoch(member, memberEpoch, owned)
     return { before: member, replaced: null }
@@ -108,26 +101,22 @@ export class ConsumerGroupManager {
 
 /** Refreshes the group's regex subscriptions if needed, then calls `advance`. */
 export function advanceMember(
-  options: ConsumerGroupManagerOptions,
+  context: ConsumerContext,
   group: ConsumerGroup,
   step: Omit<MemberUpdate, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
 ): HeartbeatOutcome {
   const { before, after, nowMs } = step
   const isSameRegex = before.subscribedRegex === after.subscribedRegex
-  if (isSameRegex && options.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
-    return advance(options, group, { ...step, regexes: group.regexes, isMatchChanged: false })
+  if (isSameRegex && context.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
+    return advance(context, group, { ...step, regexes: group.regexes, isMatchChanged: false })
   }
-  const { regexes, isChanged, records } = options.regexes.step(group, membersWith(group, step), step)
-  const advanced = advance(options, group, { ...step, regexes, isMatchChanged: isChanged })
+  const { regexes, isChanged, records } = context.regexes.step(group, membersWith(group, step), step)
+  const advanced = advance(context, group, { ...step, regexes, isMatchChanged: isChanged })
   return { ...advanced, records: [...records, ...advanced.records] }
 }
 
 /** Throws GROUP_MAX_SIZE_REACHED. */
-export function checkGroupSize(
-  { settings }: Pick<ConsumerGroupManagerOptions, 'settings'>,
-  group: ConsumerGroup,
-  memberId: string
-): void {
+export function checkGroupSize({ settings }: GroupContext, group: ConsumerGroup, memberId: string): void {
   const { membersMax } = settings().consumer
   if (group.members.size < membersMax || group.members.has(memberId)) return
   const message = `group ${group.groupId} is full: group.consumer.max.size is ${membersMax}`
@@ -139,15 +128,15 @@ export function checkGroupSize(
  * been used before and may still have commits in flight.
  */
 export function replaceStaticMember(
-  present: ConsumerMember,
+  existing: ConsumerMember,
   { memberId, instanceId, isClassic = false }: { memberId: string; instanceId: string | null; isClassic?: boolean }
 ) {
-  if (present.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && present.classic === null) {
-    const message = `instance id ${instanceId} is in use: ${present.memberId} must leave before ${memberId} can join`
+  if (existing.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && existing.classic === null) {
+    const message = `instance id ${instanceId} is in use: ${existing.memberId} must leave before ${memberId} can join`
     throw new CoordinatorError('UNRELEASED_INSTANCE_ID', message)
   }
-  const before = { ...present, memberId, memberEpoch: 0, previousEpoch: 0, partitionEpochs: new Map() }
-  return { before, replaced: present }
+  const before = { ...existing, memberId, memberEpoch: 0, previousEpoch: 0, partitionEpochs: new Map() }
+  return { before, replaced: existing }
 }
 
 /** Accepts the previous epoch if the member owns only assigned partitions: the last response may have been lost. */

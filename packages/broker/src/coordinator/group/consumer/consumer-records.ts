@@ -37,7 +37,7 @@ export function currentAssignmentRecord(groupId: string, member: ConsumerMember)
   const withEpochs = (partitions: TopicPartitions) =>
     toList(partitions).map(each => ({
       ...each,
-      assignmentEpochs: each.partitions.map(partition => epochOf(partitionEpochs, each.topicId, partition))
+      assignmentEpochs: each.partitions.map(partition => partitionEpochs.get(each.topicId)?.get(partition) ?? 0)
     }))
   return {
     kind: 'current-assignment',
@@ -73,8 +73,4 @@ export function memberTombstones(groupId: string, memberId: string): GroupRecord
 
 export function regexTombstone(groupId: string, regularExpression: string): GroupRecord {
   return { kind: 'regex', groupId, regularExpression, value: null }
-}
-
-function epochOf(epochs: ConsumerMember['partitionEpochs'], topicId: string, partition: number): number {
-  return epochs.get(topicId)?.get(partition) ?? 0
 }

@@ -39,13 +39,8 @@ export interface HeartbeatResponse {
 }
 
 /** Whether the heartbeat sets all fields, as it does on a join or after a lost response. */
-export function isFullHeartbeat({
-  memberEpoch,
-  rebalanceTimeoutMs,
-  subscribedTopics,
-  subscribedRegex,
-  owned
-}: ConsumerHeartbeat) {
+export function isFullHeartbeat(request: ConsumerHeartbeat): boolean {
+  const { memberEpoch, rebalanceTimeoutMs, subscribedTopics, subscribedRegex, owned } = request
   if (memberEpoch === JOIN_EPOCH) return true
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }

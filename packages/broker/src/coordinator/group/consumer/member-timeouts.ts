@@ -1,30 +1,16 @@
 // Removes members of consumer protocol groups that miss a deadline, such as their session timeout.
 
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
-import type { GroupProbe, MemberEvent, RebalanceReason } from '../group-probe.ts'
-import type { GroupTiming } from '../group-settings.ts'
+import type { ProtocolContext } from '../group-context.ts'
+import type { MemberEvent, RebalanceReason } from '../group-probe.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, memberTombstones } from './consumer-records.ts'
+import { downgrade } from './migration.ts'
 import { subscribedRegexes, unusedRegexTombstones } from './regex-refresh.ts'
-import { type GroupTopics, metadataHash, subscribedNames } from './subscriptions.ts'
-
-export interface MemberTimeoutsOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly timing: (groupId: string) => GroupTiming
-  readonly topics: GroupTopics
-  readonly probe: GroupProbe
-  /** Looks up a consumer protocol group. Timers use it because their group may have been deleted or converted. */
-  readonly find: (groupId: string) => ConsumerGroup | undefined
-  /** The records that downgrade the group to classic when these members leave; null if no downgrade applies. */
-  readonly downgrade: (
-    group: ConsumerGroup,
-    without: readonly ConsumerMember[],
-    nowMs: number
-  ) => readonly GroupRecord[] | null
-}
+import { metadataHash, subscribedNames } from './subscriptions.ts'
 
 export interface Removal {
   readonly event: MemberEvent
@@ -34,16 +20,15 @@ export interface Removal {
 
 const TIMEOUT_KINDS = ['session', 'revoke', 'join', 'sync'] as const
 type TimeoutKind = (typeof TIMEOUT_KINDS)[number]
-type SessionMember = Pick<ConsumerMember, 'memberId' | 'classic'>
 
 /** Enforces the session and revocation timeouts, and for classic members also the join and sync timeouts. */
 export class MemberTimeouts {
-  readonly #options: MemberTimeoutsOptions
+  readonly #context: ProtocolContext<ConsumerGroup>
   /** The rebalances in progress, by group id. */
   readonly #rebalanceStarts = new Map<string, { readonly atMs: number; readonly reason: RebalanceReason }>()
 
-  constructor(options: MemberTimeoutsOptions) {
-    this.#options = options
+  constructor(context: ProtocolContext<ConsumerGroup>) {
+    this.#context = context
   }
 
   /** Restarts the timeouts of all members after the group was loaded or upgraded. */
@@ -55,8 +40,8 @@ export class MemberTimeouts {
   }
 
   /** Restarts the member's session timeout. */
-  touch(groupId: string, member: SessionMember): void {
-    const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#options.timing(groupId).sessionTimeoutMs
+  touch(groupId: string, member: ConsumerMember): void {
+    const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#context.timing(groupId).sessionTimeoutMs
     this.#startTimeout('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
   }
 
@@ -72,25 +57,26 @@ export class MemberTimeouts {
 
   /** Starts the timeout within which a classic member must rejoin. */
   expectJoin(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
-    if (this.#options.timers.has(key('join', groupId, memberId))) return
+    if (this.#context.timers.has(key('join', groupId, memberId))) return
     this.#startTimeout('join', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'member_expired' })
   }
 
   /** Starts the timeout within which a classic member must send SyncGroup. */
   expectSync(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
-    this.#options.timers.cancel(key('join', groupId, memberId))
+    this.#context.timers.cancel(key('join', groupId, memberId))
     this.#startTimeout('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
   }
 
   synced(groupId: string, memberId: string): void {
-    this.#options.timers.cancel(key('sync', groupId, memberId))
+    this.#context.timers.cancel(key('sync', groupId, memberId))
   }
 
   /** Removes the members, so that their partitions are reassigned. */
   remove(group: ConsumerGroup, members: readonly ConsumerMember[], { event, reason, nowMs }: Removal): GroupResult {
-    const { downgrade, probe } = this.#options
+    const { probe } = this.#context
     const { groupId } = group
-    const records = downgrade(group, members, nowMs) ?? this.#removal(group, members)
+    const records =
+      downgrade(this.#context, group, members, { replacement: null, nowMs }) ?? this.#removal(group, members)
     for (const { memberId } of members) this.#cancelTimeouts(groupId, memberId)
     return {
       records,
@@ -110,7 +96,7 @@ export class MemberTimeouts {
    * Reports the start or end of a rebalance to the probe. A non-null `reason` means that the group epoch was bumped.
    */
   reportRebalance(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
-    const { find, probe } = this.#options
+    const { find, probe } = this.#context
     const group = find(groupId)
     const epoch = group?.epoch ?? 0
     if (reason !== null) {
@@ -132,14 +118,14 @@ export class MemberTimeouts {
   }
 
   #cancelTimeouts(groupId: string, memberId: string): void {
-    for (const kind of TIMEOUT_KINDS) this.#options.timers.cancel(key(kind, groupId, memberId))
+    for (const kind of TIMEOUT_KINDS) this.#context.timers.cancel(key(kind, groupId, memberId))
   }
 
   #removal(group: ConsumerGroup, leaving: readonly ConsumerMember[]): GroupRecord[] {
     const { groupId } = group
     const members = new Map(group.members)
     for (const { memberId } of leaving) members.delete(memberId)
-    const hash = metadataHash(subscribedNames(members.values(), group.regexes), this.#options.topics)
+    const hash = metadataHash(subscribedNames(members.values(), group.regexes), this.#context.topics)
     return [
       ...leaving.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
       ...unusedRegexTombstones(group, subscribedRegexes(members)),
@@ -151,14 +137,14 @@ export class MemberTimeouts {
     kind: TimeoutKind,
     groupId: string,
     memberId: string,
-    of: { timeoutMs: number; reason: RebalanceReason; isLate?: (member: ConsumerMember) => boolean }
+    timeout: { timeoutMs: number; reason: RebalanceReason; isLate?: (member: ConsumerMember) => boolean }
   ): void {
-    const { timers, find } = this.#options
-    timers.set(key(kind, groupId, memberId), of.timeoutMs, nowMs => {
+    const { timers, find } = this.#context
+    timers.set(key(kind, groupId, memberId), timeout.timeoutMs, nowMs => {
       const group = find(groupId)
       const member = group?.members.get(memberId)
-      if (group === undefined || member === undefined || of.isLate?.(member) === false) return nothing()
-      return this.remove(group, [member], { event: 'expired', reason: of.reason, nowMs })
+      if (group === undefined || member === undefined || timeout.isLate?.(member) === false) return nothing()
+      return this.remove(group, [member], { event: 'expired', reason: timeout.reason, nowMs })
     })
   }
 }

@@ -30,23 +30,23 @@ export interface ReconciliationInput {
  * prevent double ownership: a member keeps its epoch until it acknowledges a revocation, and it receives only
  * partitions without an owner. This pure function is called on every heartbeat and after every new target.
  */
-export function reconcile<M extends MemberProgress>(member: M, goal: ReconciliationInput): M {
+export function reconcile<M extends MemberProgress>(member: M, input: ReconciliationInput): M {
   switch (member.state) {
     case 'stable':
-      if (member.memberEpoch !== goal.targetEpoch) return towardsTarget(member, goal)
-      return goal.subscriptionChanged ? revokeUnsubscribed(member, goal) : member
+      if (member.memberEpoch !== input.targetEpoch) return towardsTarget(member, input)
+      return input.subscriptionChanged ? revokeUnsubscribed(member, input) : member
     case 'unrevoked':
-      if (!mayOwn(goal.owned, member.pendingRevocation)) return towardsTarget(member, goal, nextEpoch(member, goal))
-      return goal.subscriptionChanged ? revokeUnsubscribed(member, goal) : member
+      if (!mayOwn(input.owned, member.pendingRevocation)) return towardsTarget(member, input, nextEpoch(member, input))
+      return input.subscriptionChanged ? revokeUnsubscribed(member, input) : member
     case 'unreleased':
-      return towardsTarget(member, goal)
+      return towardsTarget(member, input)
   }
 }
 
 interface AssignmentDiff {
-  readonly kept: number[]
+  readonly retained: number[]
   readonly revoked: number[]
-  readonly granted: number[]
+  readonly added: number[]
   /** Other members still own some of the target partitions. */
   readonly hasUnreleased: boolean
 }
@@ -62,25 +62,25 @@ function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: Reconciliat
 /** `memberEpoch` is the member's epoch if it must revoke partitions before it can move to the target epoch. */
 function towardsTarget<M extends MemberProgress>(
   member: M,
-  goal: ReconciliationInput,
+  input: ReconciliationInput,
   memberEpoch = member.memberEpoch
 ): M {
-  const kept = new Map<string, readonly number[]>()
+  const retained = new Map<string, readonly number[]>()
   const revoked = new Map<string, readonly number[]>()
   const assigned = new Map<string, readonly number[]>()
   let state: MemberState = 'stable'
-  for (const topicId of new Set([...goal.target.keys(), ...member.assigned.keys()])) {
-    const diff = diffOf(topicId, member, goal)
+  for (const topicId of new Set([...input.target.keys(), ...member.assigned.keys()])) {
+    const diff = diffOf(topicId, member, input)
     if (diff.hasUnreleased) state = 'unreleased'
-    if (diff.kept.length > 0) kept.set(topicId, diff.kept)
+    if (diff.retained.length > 0) retained.set(topicId, diff.retained)
     if (diff.revoked.length > 0) revoked.set(topicId, diff.revoked)
-    const all = [...diff.kept, ...diff.granted].sort((a, b) => a - b)
+    const all = [...diff.retained, ...diff.added].sort((a, b) => a - b)
     if (all.length > 0) assigned.set(topicId, all)
   }
-  if (revoked.size > 0 && mayOwn(goal.owned, revoked)) {
-    return transition(member, { state: 'unrevoked', memberEpoch, assigned: kept, pendingRevocation: revoked })
+  if (revoked.size > 0 && mayOwn(input.owned, revoked)) {
+    return transition(member, { state: 'unrevoked', memberEpoch, assigned: retained, pendingRevocation: revoked })
   }
-  return transition(member, { state, memberEpoch: goal.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
+  return transition(member, { state, memberEpoch: input.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
 }
 
 function diffOf(
@@ -88,28 +88,28 @@ function diffOf(
   member: MemberProgress,
   { target, subscribedTopicIds, ownerEpoch }: ReconciliationInput
 ): AssignmentDiff {
-  const wanted = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
+  const targeted = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
   const current = member.assigned.get(topicId) ?? []
   const known = new Set(current)
-  const missing = [...wanted].filter(partition => !known.has(partition))
+  const missing = [...targeted].filter(partition => !known.has(partition))
   // A partition that the member has just revoked is still registered to it, so it can get that partition back.
   const justRevoked = new Set(member.pendingRevocation.get(topicId))
   const isFree = (partition: number) => justRevoked.has(partition) || ownerEpoch(topicId, partition) === -1
-  const granted = missing.filter(isFree)
+  const added = missing.filter(isFree)
   return {
-    kept: current.filter(partition => wanted.has(partition)),
-    revoked: current.filter(partition => !wanted.has(partition)),
-    granted,
-    hasUnreleased: granted.length < missing.length
+    retained: current.filter(partition => targeted.has(partition)),
+    revoked: current.filter(partition => !targeted.has(partition)),
+    added,
+    hasUnreleased: added.length < missing.length
   }
 }
 
 /** Revokes the partitions of unsubscribed topics without changing the member epoch. */
-function revokeUnsubscribed<M extends MemberProgress>(member: M, goal: ReconciliationInput): M {
+function revokeUnsubscribed<M extends MemberProgress>(member: M, input: ReconciliationInput): M {
   const assigned = new Map(member.assigned)
   const revoked = new Map(member.pendingRevocation)
   for (const [topicId, partitions] of member.assigned) {
-    if (goal.subscribedTopicIds.has(topicId)) continue
+    if (input.subscribedTopicIds.has(topicId)) continue
     assigned.delete(topicId)
     revoked.set(
       topicId,
@@ -118,7 +118,7 @@ function revokeUnsubscribed<M extends MemberProgress>(member: M, goal: Reconcili
   }
   if (assigned.size === member.assigned.size) return member
   const { memberEpoch } = member
-  if (mayOwn(goal.owned, revoked)) {
+  if (mayOwn(input.owned, revoked)) {
     return transition(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revoked })
   }
   return transition(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })

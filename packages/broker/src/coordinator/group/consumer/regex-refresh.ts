@@ -1,24 +1,18 @@
 // Updates the topics that a group's regular expressions match when subscriptions or topics change.
 
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
+import type { ProtocolContext } from '../group-context.ts'
 import type { ConsumerGroup, ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, regexTombstone } from './consumer-records.ts'
-import { type IsVisible, type LazyPatterns, PatternMatching } from './subscription-regex.ts'
-import { type GroupTopics, metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
+import { type IsVisible, PatternMatching } from './subscription-regex.ts'
+import { metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
 
-/** Includes the ACL version, because ACLs decide which topics a regex may match. */
-export type MatchedTopics = GroupTopics & { readonly acls?: { readonly version: number } }
-
-export interface RegexOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly topics: MatchedTopics
-  readonly patterns: LazyPatterns
-  readonly find: (groupId: string) => ConsumerGroup | undefined
+export interface RegexOptions extends ProtocolContext<ConsumerGroup> {
   /** Called when the group epoch is bumped because the matching topics have changed. */
-  readonly changed: (group: ConsumerGroup, nowMs: number) => void
+  readonly onEpochBump: (group: ConsumerGroup, nowMs: number) => void
 }
 
 /** The effect of one heartbeat on the group's resolved regexes. */
@@ -98,7 +92,7 @@ export class RegexRefresh {
 
   get #version(): number {
     const { topicsVersion, acls } = this.#options.topics
-    return topicsVersion + (acls?.version ?? 0)
+    return topicsVersion + acls.version
   }
 
   /** Returns null while the compiler is loading. */
@@ -121,7 +115,7 @@ export class RegexRefresh {
   }
 
   #continue(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
-    const { find, changed, topics } = this.#options
+    const { find, onEpochBump, topics } = this.#options
     const group = find(groupId)
     const subscribed = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
     const matching = before ?? this.#begin(subscribed, isVisible)
@@ -137,7 +131,7 @@ export class RegexRefresh {
     const hash = metadataHash(subscribedNames(group.members.values(), regexes), topics)
     const records = resolved.map(([text, regex]) => regexRecord(groupId, text, regex))
     records.push(epochRecord(groupId, group.epoch + 1, hash))
-    changed(group, nowMs)
+    onEpochBump(group, nowMs)
     return { records, response: undefined }
   }
 

@@ -26,9 +26,9 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
 }
 
 /** The message is Kafka's. */
-function invalidRegex(text: string, why: string): CoordinatorError {
+function invalidRegex(text: string, reason: string): CoordinatorError {
   const shown = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
-  const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${why}.`
+  const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${reason}.`
   return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
 }
 
@@ -69,20 +69,16 @@ export class PatternMatching {
   /** The metadata version that the topic names come from. */
   readonly version: number
   readonly #texts: readonly string[]
-  readonly #names: readonly string[]
-  readonly #compile: PatternCompiler
-  readonly #isVisible: IsVisible
+  readonly #options: MatchingOptions
   readonly #found = new Map<string, string[]>()
   /** The pattern that is being matched. */
   #pattern: TopicPattern | null = null
   #at = 0
 
-  constructor(of: MatchingOptions) {
-    this.version = of.version
-    this.#texts = [...of.texts]
-    this.#names = of.names
-    this.#compile = of.compile
-    this.#isVisible = of.isVisible
+  constructor(options: MatchingOptions) {
+    this.#options = options
+    this.version = options.version
+    this.#texts = [...options.texts]
   }
 
   /** The sorted matching topic names by pattern. Complete once `advance` has returned true. */
@@ -106,7 +102,7 @@ export class PatternMatching {
     this.#found.set(text, [])
     this.#at = 0
     try {
-      this.#pattern = this.#compile(text)
+      this.#pattern = this.#options.compile(text)
     } catch (error) {
       // A stored pattern that this version cannot compile matches no topic.
       if (!(error instanceof CoordinatorError)) throw error
@@ -115,11 +111,11 @@ export class PatternMatching {
   }
 
   #match(pattern: TopicPattern, countMax: number): number {
-    const names = this.#names.slice(this.#at, this.#at + countMax)
+    const names = this.#options.names.slice(this.#at, this.#at + countMax)
     const found = this.#found.get(pattern.text)
-    for (const name of names) if (pattern.matches(name) && this.#isVisible(name)) found?.push(name)
+    for (const name of names) if (pattern.matches(name) && this.#options.isVisible(name)) found?.push(name)
     this.#at += names.length
-    if (this.#at >= this.#names.length) {
+    if (this.#at >= this.#options.names.length) {
       found?.sort()
       this.#pattern = null
     }

@@ -7,12 +7,12 @@ export type TopicPartitions = ReadonlyMap<string, readonly number[]>
 
 export const NO_PARTITIONS: TopicPartitions = new Map()
 
-interface Listed {
+interface TopicPartitionList {
   readonly topicId: string
   readonly partitions: readonly number[]
 }
 
-export function fromList(list: readonly Listed[]): TopicPartitions {
+export function fromList(list: readonly TopicPartitionList[]): TopicPartitions {
   return new Map(list.map(({ topicId, partitions }) => [topicId, partitions.toSorted((a, b) => a - b)]))
 }
 
@@ -42,10 +42,10 @@ export function union(a: TopicPartitions, b: TopicPartitions): TopicPartitions {
   if (b.size === 0) return a
   const all = new Map(a)
   for (const [topicId, numbers] of b) {
-    const together = new Set([...(all.get(topicId) ?? []), ...numbers])
+    const merged = new Set([...(all.get(topicId) ?? []), ...numbers])
     all.set(
       topicId,
-      [...together].sort((x, y) => x - y)
+      [...merged].sort((x, y) => x - y)
     )
   }
   return all
@@ -61,8 +61,8 @@ export function byTopicId(
     const topic = topics.topicByName(name)
     if (topic === undefined) continue
     const numbers = new Set([...(all.get(topic.id) ?? []), ...partitions])
-    const present = [...numbers].filter(number => topic.partitions[number] !== undefined).sort((a, b) => a - b)
-    if (present.length > 0) all.set(topic.id, present)
+    const existing = [...numbers].filter(number => topic.partitions[number] !== undefined).sort((a, b) => a - b)
+    if (existing.length > 0) all.set(topic.id, existing)
   }
   return all
 }

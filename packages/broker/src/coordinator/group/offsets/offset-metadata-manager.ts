@@ -2,19 +2,15 @@
 
 import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { ShardTimers } from '../../runtime/shard.ts'
 import type { CommitPartitionValidator, Group, GroupResult } from '../group.ts'
-import type { GroupProbe } from '../group-probe.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { GroupContext } from '../group-context.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
 import { Tombstones, tombstone } from './tombstones.ts'
 
 /** One partition of an offset commit. */
-export interface PartitionCommit {
-  readonly topic: string
+export interface PartitionCommit extends TopicPartition {
   readonly topicId: string
-  readonly partition: number
   readonly offset: number
   readonly leaderEpoch: number
   /** Null is stored as an empty string, as in Kafka. */
@@ -28,17 +24,14 @@ export interface TopicPartition {
 
 export interface ExpiryResult {
   readonly expiredCount: number
-  readonly keptCount: number
+  readonly retainedCount: number
   /** More offsets have expired than fit in the batch. */
   readonly hasMore: boolean
 }
 
-export interface OffsetOptions {
-  readonly timers: Pick<ShardTimers<GroupRecord>, 'ageMs'>
+export interface OffsetOptions extends GroupContext {
   readonly store: OffsetStore
-  readonly pending: Pick<PendingOffsets, 'has' | 'open'>
-  readonly settings: () => GroupSettings
-  readonly probe: GroupProbe
+  readonly pending: PendingOffsets
 }
 
 /** The caller must first validate the request against the group. */
@@ -53,11 +46,11 @@ export class OffsetMetadataManager {
   commit(
     groupId: string,
     commits: readonly PartitionCommit[],
-    of: { readonly validator: CommitPartitionValidator | null; readonly retentionMs: number; readonly nowMs: number }
+    request: { validator: CommitPartitionValidator | null; retentionMs: number; nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
     const { settings, probe } = this.#options
     const { metadataBytesMax } = settings()
-    const { validator, retentionMs, nowMs } = of
+    const { validator, retentionMs, nowMs } = request
     const records: GroupRecord[] = []
     const response = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
       const errorName = validator?.(topicId, partition) ?? 'NONE'
@@ -103,8 +96,8 @@ export class OffsetMetadataManager {
         if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
       }
     }
-    for (const { topic, partition, ...of } of pending.open()) {
-      if (of.groupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
+    for (const { topic, partition, groupId: pendingGroupId } of pending.open()) {
+      if (pendingGroupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
       if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
     }
     return { records, hasMore: false }
@@ -115,21 +108,21 @@ export class OffsetMetadataManager {
     const { store, pending } = this.#options
     const { groupId } = group
     let expiredCount = 0
-    let keptCount = 0
+    let retainedCount = 0
     for (const [topic, partitions] of store.of(groupId)) {
       const isNeeded = group.isSubscribedTo(topic)
       for (const [partition, offset] of partitions) {
         // A tombstone would also delete the pending offset of an open transaction.
-        const isKept = isNeeded || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
-        if (isKept) {
-          keptCount++
+        const isRetained = isNeeded || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        if (isRetained) {
+          retainedCount++
           continue
         }
-        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, keptCount, hasMore: true }
+        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, retainedCount, hasMore: true }
         expiredCount++
       }
     }
-    return { expiredCount, keptCount, hasMore: false }
+    return { expiredCount, retainedCount, hasMore: false }
   }
 
   #isExpired(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {

@@ -27,10 +27,6 @@ export class OffsetStore {
     return this.#groups.get(groupId)?.get(topic)?.get(partition)
   }
 
-  has(groupId: string): boolean {
-    return this.#groups.has(groupId)
-  }
-
   /** The group's offsets by topic and partition. */
   of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     return this.#groups.get(groupId) ?? NONE
@@ -71,12 +67,12 @@ export interface GroupPartition {
 export interface OffsetListener {
   /** `isLive` is false while the shard is loading. `before` is the previous offset. */
   offsetStored(
-    of: GroupPartition,
+    key: GroupPartition,
     offset: CommittedOffset,
-    how: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
+    change: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
   ): void
   /** The offset was deleted or has expired. */
-  offsetDeleted(of: GroupPartition): void
+  offsetDeleted(key: GroupPartition): void
 }
 
 export interface GroupListener extends OffsetListener {

@@ -4,7 +4,7 @@ import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streamb
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
-import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, respondIfLeader, type ShardTimers } from '../../runtime/shard.ts'
 import type { Group, GroupResult } from '../group.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
@@ -44,8 +44,7 @@ export class ShareStateManager {
       const message = `share group ${request.groupId} has no state for this partition`
       throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
     }
-    if (state.ownerId === ownerId)
-      return { records: [], response: this.#read(state, fromSlot), confirmsLeadership: true }
+    if (state.ownerId === ownerId) return respondIfLeader(this.#read(state, fromSlot))
     if (fromSlot > 0) throw fenced()
     if (state.ownerId === null) {
       const { records } = firstBatch(this.#pageTombstones(state))

@@ -3,13 +3,11 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { nothing, type ShardTimers } from '../../runtime/shard.ts'
-import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
-import type { GroupTopics } from '../consumer/subscriptions.ts'
+import { nothing } from '../../runtime/shard.ts'
+import { type ConsumerHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import { toList } from '../consumer/topic-partitions.ts'
 import type { GroupResult } from '../group.ts'
-import type { GroupProbe } from '../group-probe.ts'
-import type { ShareSettings } from '../group-settings.ts'
+import type { ProtocolContext } from '../group-context.ts'
 import type { ShareStateManager } from '../share-state/share-state-manager.ts'
 import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
 
@@ -20,25 +18,13 @@ const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
 /** Kafka's member state: a share member has nothing to revoke or to wait for. */
 const STABLE = 0
 
-export interface ShareHeartbeat {
-  readonly memberId: string
-  readonly memberEpoch: number
-  readonly clientId: string
-  readonly clientHost: string
-  /** Null if unchanged since the last heartbeat. */
-  readonly rackId: string | null
-  /** Null if unchanged since the last heartbeat. */
-  readonly subscribedTopics: readonly string[] | null
-}
+export type ShareHeartbeat = Pick<
+  ConsumerHeartbeat,
+  'memberId' | 'memberEpoch' | 'clientId' | 'clientHost' | 'rackId' | 'subscribedTopics'
+>
 
-export interface MembershipOptions {
-  readonly timers: ShardTimers<GroupRecord>
-  readonly shareSettings: (groupId: string) => ShareSettings
-  readonly topics: GroupTopics
-  readonly probe: GroupProbe
-  readonly states: Pick<ShareStateManager, 'initialize'>
-  /** A timer may outlive its group. */
-  readonly find: (groupId: string) => ShareGroup | undefined
+export interface MembershipOptions extends ProtocolContext<ShareGroup> {
+  readonly states: ShareStateManager
 }
 
 /** Methods throw CoordinatorError. */
@@ -63,17 +49,17 @@ export class Membership {
       return { ...this.#remove(group, group.memberFor(memberId), 'left'), response }
     }
     const settings = this.#options.shareSettings(groupId)
-    const before = admit(group, request, settings.membersMax)
+    const before = validateMember(group, request, settings.membersMax)
     const names = request.subscribedTopics ? [...new Set(request.subscribedTopics)].sort() : before?.subscribedTopics
     const subscribed = names ?? []
     const topics = subscribed.flatMap(name => this.#options.topics.topicByName(name) ?? [])
-    const described = memberRecord(groupId, before, { ...request, subscribedTopics: subscribed })
-    const isCurrent = before !== undefined && described === null && isAssigned(before, topics)
+    const metadataRecord = memberRecord(groupId, before, { ...request, subscribedTopics: subscribed })
+    const isCurrent = before !== undefined && metadataRecord === null && isAssigned(before, topics)
     const assigned = isCurrent
       ? before.assigned
       : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
     const epoch = isCurrent ? before.memberEpoch : group.epoch + 1
-    const waitedMs = before === undefined || described !== null ? 0 : nowMs - before.subscribedMs
+    const waitedMs = before === undefined || metadataRecord !== null ? 0 : nowMs - before.subscribedMs
     const intervalMs = topics.length < subscribed.length ? missingTopicIntervalMs(waitedMs) : Infinity
     const response = {
       memberId,
@@ -88,7 +74,7 @@ export class Membership {
     const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE, assignedPartitions }
     const records: GroupRecord[] = [
       nextEpochRecord(group),
-      ...(described === null ? [] : [described]),
+      ...(metadataRecord === null ? [] : [metadataRecord]),
       { kind: 'share-assignment', groupId, memberId, value },
       ...topics.flatMap(topic => this.#options.states.initialize(group, topic))
     ]
@@ -133,7 +119,7 @@ export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedT
 }
 
 /** Returns the sender of a heartbeat, or undefined for a new member. */
-function admit(group: ShareGroup, request: ShareHeartbeat, membersMax: number): ShareMember | undefined {
+function validateMember(group: ShareGroup, request: ShareHeartbeat, membersMax: number): ShareMember | undefined {
   const { memberId, memberEpoch } = request
   if (memberEpoch === JOIN_EPOCH) {
     if (group.members.has(memberId) || group.memberCount < membersMax) return group.members.get(memberId)

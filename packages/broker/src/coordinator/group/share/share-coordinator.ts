@@ -5,6 +5,7 @@ import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
+import { respondIfLeader } from '../../runtime/shard.ts'
 import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
 import type { GroupResult } from '../group.ts'
 import type { GroupShard } from '../group-shard.ts'
@@ -36,20 +37,14 @@ export class ShareCoordinator {
   }
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {
-    return this.#execute(groupId, shard => {
-      return { records: [], response: shard.snapshot(shard.existing(groupId)), confirmsLeadership: true }
-    })
+    return this.#execute(groupId, shard => respondIfLeader(shard.snapshot(shard.existing(groupId))))
   }
 
   /** Empty if there is no such share group. */
   partitions(groupId: string): Promise<ShareGroupSnapshot['partitions']> {
     return this.#execute(groupId, shard => {
       const group = shard.find(groupId)
-      return {
-        records: [],
-        response: group === undefined ? [] : shard.snapshot(group).partitions,
-        confirmsLeadership: true
-      }
+      return respondIfLeader(group === undefined ? [] : shard.snapshot(group).partitions)
     })
   }
 

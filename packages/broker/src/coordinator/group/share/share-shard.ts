@@ -5,12 +5,13 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { Group, GroupResult } from '../group.ts'
+import type { GroupContext } from '../group-context.ts'
 import { ShareStateManager, type StartOffsets } from '../share-state/share-state-manager.ts'
 import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
-import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
+import { checkShareHeartbeat, Membership, type ShareHeartbeat } from './membership.ts'
 import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
 
-export interface ShareShardOptions extends Omit<MembershipOptions, 'states' | 'find'> {
+export interface ShareShardOptions extends GroupContext {
   /** The shard's groups of all types, which have one namespace. */
   readonly groups: Pick<Map<string, Group>, 'get' | 'set' | 'delete' | 'values'>
 }
@@ -26,7 +27,7 @@ export interface ShareGroupSnapshot {
   readonly partitions: readonly (SharePartitionState & { readonly topic: string })[]
 }
 
-/** Methods that return a Decision throw CoordinatorError. */
+/** Methods that return a GroupResult throw CoordinatorError. */
 export class ShareShard {
   readonly store = new ShareStateStore()
   readonly states: ShareStateManager

@@ -72,7 +72,7 @@ interface Candidate {
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  readonly #uncleanable: UncleanableLogs<CleanableReplica>
+  readonly #uncleanable: UncleanableLogs
   /** A round has run out of disk space, so the next ones keep within `spareBytes`, until one is complete. */
   readonly #shortOfSpace = new WeakSet<CleanableReplica>()
   /**
@@ -213,11 +213,11 @@ export class LogCleaner {
     let isComplete = true
     const onGroup = (group: CleanedGroup): void => {
       try {
-        const isWanted = !this.#isStopped && !partition.isClosed && !this.#options.isStalled(logDir)
+        const canSwap = !this.#isStopped && !partition.isClosed && !this.#options.isStalled(logDir)
         // After a skipped group, all later ones are skipped: they may lack the tombstone or marker of a record that
         // remains.
-        isComplete &&= isWanted && !isTruncated() && partition.admitPurge(group.purgedOffset)
-        isComplete = isWanted && log.swapIn(group, isComplete ? round.generation : NO_GENERATION)
+        isComplete &&= canSwap && !isTruncated() && partition.admitPurge(group.purgedOffset)
+        isComplete = canSwap && log.swapIn(group, isComplete ? round.generation : NO_GENERATION)
       } catch (error) {
         // The log has reported the error, and has called onFatal unless the disk was merely full.
         if (!(error instanceof DiskError)) throw error
@@ -288,8 +288,8 @@ export class LogCleaner {
 }
 
 function noSpaceError({ path }: LogDirectory, spareBytes: number): Error {
-  const why = `${path} has ${spareBytes} bytes to spare, too few for the remaining records of any segment that would shrink`
-  return new CompactionFailed(`${why}: free space, up to the topic's segment.bytes`)
+  const reason = `${path} has ${spareBytes} bytes to spare, too few for the remaining records of any segment that would shrink`
+  return new CompactionFailed(`${reason}: free space, up to the topic's segment.bytes`)
 }
 
 /** Whether the error can result from truncation or retention of the segments that the round reads. */
@@ -322,10 +322,10 @@ const RETRY_MS_MIN = 60_000
 const RETRY_MS_MAX = 3_600_000
 
 /** Tracks the logs whose compaction keeps failing, and when each is retried. */
-class UncleanableLogs<Replica extends { readonly isClosed: boolean }> {
+class UncleanableLogs {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #onCount: (count: number) => void
-  readonly #retries = new Map<Replica, { readonly waitMs: number; readonly atMs: number }>()
+  readonly #retries = new Map<CleanableReplica, { readonly waitMs: number; readonly atMs: number }>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, onCount: (count: number) => void) {
     this.#clock = clock
@@ -337,7 +337,7 @@ class UncleanableLogs<Replica extends { readonly isClosed: boolean }> {
   }
 
   /** Records a failure, and returns the wait until the retry. `isUrgent`: the wait does not grow. */
-  add(replica: Replica, isUrgent: boolean): number {
+  add(replica: CleanableReplica, isUrgent: boolean): number {
     const previousMs = isUrgent ? 0 : (this.#retries.get(replica)?.waitMs ?? 0)
     const waitMs = Math.min(Math.max(2 * previousMs, RETRY_MS_MIN), RETRY_MS_MAX)
     this.#retries.set(replica, { waitMs, atMs: this.#clock.monotonicMs() + waitMs })
@@ -345,12 +345,12 @@ class UncleanableLogs<Replica extends { readonly isClosed: boolean }> {
     return waitMs
   }
 
-  isWaiting(replica: Replica): boolean {
+  isWaiting(replica: CleanableReplica): boolean {
     const retry = this.#retries.get(replica)
     return retry !== undefined && this.#clock.monotonicMs() < retry.atMs
   }
 
-  delete(replica: Replica): void {
+  delete(replica: CleanableReplica): void {
     if (this.#retries.delete(replica)) this.#onCount(this.size)
   }
 

@@ -36,13 +36,13 @@ export type CheckOutcome =
     }
   | { readonly kind: 'disk-error'; readonly error: Pick<DiskError, 'code' | 'operation' | 'path' | 'message'> }
 
-/** Converts an error to a message for the main thread. Null: the error is a bug, which the caller rethrows. */
-export function outcomeOfError(error: unknown): CheckOutcome | null {
+/** Converts an error to a message for the main thread. Rethrows an unexpected error, which is a bug. */
+export function outcomeOfError(error: unknown): CheckOutcome {
   if (error instanceof LogCorrupt) {
     const { path, position, reason, quarantined } = error
     return { kind: 'corrupt', error: { path, position, reason, quarantined } }
   }
-  if (!(error instanceof DiskError)) return null
+  if (!(error instanceof DiskError)) throw error
   const { code, operation, path, message } = error
   return { kind: 'disk-error', error: { code, operation, path, message } }
 }

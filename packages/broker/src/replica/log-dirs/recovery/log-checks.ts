@@ -30,13 +30,11 @@ export interface LogChecksOptions {
 /** The progress in one log directory. Only each log's last segment counts, because only that one can be torn. */
 export interface CheckProgress {
   readonly path: string
-  readonly segments: number
-  readonly bytes: number
-  readonly checkedSegments: number
-  readonly checkedBytes: number
+  segments: number
+  bytes: number
+  checkedSegments: number
+  checkedBytes: number
 }
-
-type Progress = { -readonly [Name in keyof CheckProgress]: CheckProgress[Name] }
 
 interface PlannedCheck {
   readonly directory: string
@@ -51,14 +49,14 @@ interface PlannedCheck {
 export class LogChecks {
   readonly #options: LogChecksOptions
   readonly #outcomes = new Map<string, CheckOutcome>()
-  readonly #progress = new Map<string, Progress>()
+  readonly #progress = new Map<string, CheckProgress>()
 
   constructor(options: LogChecksOptions) {
     this.#options = options
   }
 
   /** The progress in each log directory; empty if nothing had to be checked. */
-  progress(): readonly CheckProgress[] {
+  progress(): readonly Readonly<CheckProgress>[] {
     return [...this.#progress.values()]
   }
 
@@ -156,8 +154,8 @@ export class LogChecks {
   }
 
   /** Progress never exceeds the planned bytes. */
-  #advance(log: PlannedCheck, bytes: number): Progress {
-    const progress = this.#progress.get(log.logDir.path) as Progress
+  #advance(log: PlannedCheck, bytes: number): CheckProgress {
+    const progress = this.#progress.get(log.logDir.path) as CheckProgress
     const more = Math.min(bytes, log.bytes - log.checkedBytes)
     log.checkedBytes += more
     progress.checkedBytes += more

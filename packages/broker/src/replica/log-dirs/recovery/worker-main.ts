@@ -26,12 +26,8 @@ function lowerRecoveryPoint(path: string, offset: number): void {
   send({ kind: 'lower', offset })
   Atomics.wait(lowered, 0, 0)
   if (Atomics.load(lowered, 0) === LOWERED) return
-  throw new DiskError({
-    code: 'EIO',
-    operation: 'checkpoint',
-    path,
-    message: `the checkpoint of ${path} was not written`
-  })
+  const message = `the checkpoint of ${path} was not written`
+  throw new DiskError({ code: 'EIO', operation: 'checkpoint', path, message })
 }
 
 const names = Object.keys(SILENT_LOG_PROBE) as (keyof LogProbe)[]
@@ -67,9 +63,7 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
     })
     return { kind: 'checked', ...checked }
   } catch (error) {
-    const outcome = outcomeOfError(error)
-    if (outcome === null) throw error
-    return outcome
+    return outcomeOfError(error)
   }
 }
 
