@@ -9,7 +9,6 @@ export { Rebalance } from '../../packages/broker/src/coordinator/group/classic/r
 export { ConsumerGroup } from '../../packages/broker/src/coordinator/group/consumer/consumer-group.ts'
 export { ConsumerGroupManager } from '../../packages/broker/src/coordinator/group/consumer/consumer-group-manager.ts'
 export { MemberTimeouts } from '../../packages/broker/src/coordinator/group/consumer/member-timeouts.ts'
-export { Migration } from '../../packages/broker/src/coordinator/group/consumer/migration.ts'
 export { LazyPatterns } from '../../packages/broker/src/coordinator/group/consumer/subscription-regex.ts'
 export { GroupCoordinator } from '../../packages/broker/src/coordinator/group/group-coordinator.ts'
 export { type AnyGroup, GroupShard } from '../../packages/broker/src/coordinator/group/group-shard.ts'

@@ -1,6 +1,6 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { afterEach, expect, test, vi } from 'vitest'
-import { ConsumerGroup, ConsumerGroupManager, GroupShard, MemberTimeouts, Migration } from './broker-parts.ts'
+import { ConsumerGroup, ConsumerGroupManager, GroupShard, MemberTimeouts } from './broker-parts.ts'
 import { firstFound, SEEDS_MAX } from './first-found.ts'
 import type { Belief } from './members/actor.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
@@ -150,14 +150,12 @@ test('an assignment that its member is never told', async () => {
   await expectFound('R17 settled')
 })
 
-test('a classic group that changes over and forgets who has what', async () => {
-  const { upgrade } = Migration.prototype
-  vi.spyOn(Migration.prototype, 'upgrade').mockImplementation(function (this: Migration, ...args) {
-    const records = upgrade.apply(this, args) ?? []
-    return records.map(record => {
-      if (record.kind !== 'current-assignment' || record.value === null) return record
-      return { ...record, value: { ...record.value, assignedPartitions: [] } }
-    })
+test('a classic group that loses its assignments in the upgrade', async () => {
+  const { consumerHeartbeat } = GroupShard.prototype
+  vi.spyOn(GroupShard.prototype, 'consumerHeartbeat').mockImplementation(function (this: GroupShard, ...args) {
+    const group = this.find(args[0])
+    if (group?.type === 'classic') for (const member of group.members.values()) member.assignment = Buffer.alloc(0)
+    return consumerHeartbeat.apply(this, args)
   })
   await expectFound('R17 owner', { protocol: 'mixed' })
 })
