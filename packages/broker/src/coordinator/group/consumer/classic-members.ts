@@ -163,10 +163,10 @@ function classicMember(group: ConsumerGroup, { memberId, instanceId }: MemberIde
   const member = instanceId === null ? group.memberFor(id) : group.staticMemberFor(instanceId, id)
   const { classic, memberEpoch } = member
   if (classic === null) {
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${id} does not use the classic protocol.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `member ${id} joined with the consumer protocol`)
   }
   if (generation !== null && generation !== memberEpoch) {
-    const message = `The request generation id ${generation} is not equal to the epoch ${memberEpoch} of member ${id}.`
+    const message = `member ${id} is in generation ${memberEpoch}, not ${generation}`
     throw new CoordinatorError('ILLEGAL_GENERATION', message)
   }
   return { member, classic }

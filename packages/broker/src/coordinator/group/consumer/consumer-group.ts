@@ -159,15 +159,15 @@ export class ConsumerGroup implements Group {
   memberFor(memberId: string): ConsumerMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no member '${memberId}'`)
   }
 
   /** Throws CoordinatorError; FENCED_INSTANCE_ID when another member has the instance id. */
   staticMemberFor(instanceId: string, memberId: string): ConsumerMember {
     const member = this.staticMember(instanceId)
-    if (member === undefined) throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Instance id ${instanceId} is unknown.`)
+    if (member === undefined) throw new CoordinatorError('UNKNOWN_MEMBER_ID', `no member has instance id ${instanceId}`)
     if (member.memberId === memberId) return member
-    const message = `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`
+    const message = `the instance id ${instanceId} belongs to member ${member.memberId}, not to ${memberId}`
     throw new CoordinatorError('FENCED_INSTANCE_ID', message)
   }
 

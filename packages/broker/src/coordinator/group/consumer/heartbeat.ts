@@ -45,27 +45,27 @@ export function isFullHeartbeat(request: ConsumerHeartbeat): boolean {
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }
 
-/** Throws CoordinatorError for a heartbeat that is invalid in any group. The messages are Kafka's. */
+/** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
-  if (instanceId?.trim() === '') throw invalid("InstanceId can't be empty.")
-  if (request.rackId?.trim() === '') throw invalid("RackId can't be empty.")
+  if (instanceId?.trim() === '') throw invalid('the instance id is blank: set group.instance.id to a name, or unset it')
+  if (request.rackId?.trim() === '') throw invalid('the rack id is blank: set client.rack to a name, or unset it')
   if (memberId.trim() === '' && (apiVersion >= OWN_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH)) {
-    throw invalid("MemberId can't be empty.")
+    throw invalid('the heartbeat has no member id')
   }
-  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
-  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) throw invalid("InstanceId can't be null.")
+  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalid(`member epoch ${memberEpoch} is out of range`)
+  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) throw invalid('a static leave needs an instance id')
   if (memberEpoch === JOIN_EPOCH) checkJoin(request)
   if (serverAssignor === null || assignors.includes(serverAssignor)) return
-  const message = `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${assignors.join(', ')}.`
+  const message = `this broker has no assignor ${serverAssignor}: choose one of ${assignors.join(', ')}`
   throw new CoordinatorError('UNSUPPORTED_ASSIGNOR', message)
 }
 
 function checkJoin({ rebalanceTimeoutMs, owned, subscribedTopics, subscribedRegex }: ConsumerHeartbeat): void {
-  if (rebalanceTimeoutMs === -1) throw invalid('RebalanceTimeoutMs must be provided in first request.')
-  if (owned?.size !== 0) throw invalid('TopicPartitions must be empty when (re-)joining.')
+  if (rebalanceTimeoutMs === -1) throw invalid('a joining member must send its rebalance timeout')
+  if (owned?.size !== 0) throw invalid('a joining member must send an empty list of owned partitions')
   if (subscribedTopics !== null || subscribedRegex !== null) return
-  throw invalid('Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.')
+  throw invalid('a joining member must subscribe to topic names or to a regular expression')
 }
 
 function invalid(message: string): CoordinatorError {

@@ -25,10 +25,9 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
   }
 }
 
-/** The message is Kafka's. */
 function invalidRegex(text: string, reason: string): CoordinatorError {
   const shown = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
-  const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${reason}.`
+  const message = `cannot compile the subscription pattern \`${shown}\`: ${reason}`
   return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
 }
 

@@ -110,12 +110,12 @@ export class Membership {
 export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedTopics }: ShareHeartbeat): void {
   const invalid = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
   if (memberId.trim() === '' || memberId.length > MEMBER_ID_LENGTH_MAX) {
-    throw invalid(`MemberId must have 1 to ${MEMBER_ID_LENGTH_MAX} characters.`)
+    throw invalid(`a member id has 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
   }
-  if (rackId?.trim() === '') throw invalid("RackId can't be empty.")
-  if (memberEpoch < LEAVE_EPOCH) throw invalid('MemberEpoch is invalid.')
+  if (rackId?.trim() === '') throw invalid('the rack id is blank: set client.rack to a name, or unset it')
+  if (memberEpoch < LEAVE_EPOCH) throw invalid(`member epoch ${memberEpoch} is out of range`)
   if (memberEpoch !== JOIN_EPOCH || (subscribedTopics?.length ?? 0) > 0) return
-  throw invalid('SubscribedTopicNames must be set in first request.')
+  throw invalid('a joining member must subscribe to at least one topic')
 }
 
 /** Returns the sender of a heartbeat, or undefined for a new member. */
@@ -123,7 +123,7 @@ function validateMember(group: ShareGroup, request: ShareHeartbeat, membersMax: 
   const { memberId, memberEpoch } = request
   if (memberEpoch === JOIN_EPOCH) {
     if (group.members.has(memberId) || group.memberCount < membersMax) return group.members.get(memberId)
-    const message = `The share group has reached its maximum of ${membersMax} members; raise group.share.max.size.`
+    const message = `group ${group.groupId} is full: group.share.max.size is ${membersMax}`
     throw new CoordinatorError('GROUP_MAX_SIZE_REACHED', message)
   }
   const member = group.memberFor(memberId)

@@ -58,7 +58,7 @@ export class ShareCoordinator {
   }
 
   async #execute<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => GroupResult<T>): Promise<T> {
-    if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
+    if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', 'the request has no group id')
     try {
       return await this.#runtime.execute(groupId, ({ share }, nowMs) => {
         if (this.#image.protocolVersion >= SHARE_GROUP_VERSION) return run(share, nowMs)

@@ -92,7 +92,7 @@ export class ShareGroup implements Group {
   memberFor(memberId: string): ShareMember {
     const member = this.#members.get(memberId)
     if (member !== undefined) return member
-    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `Member ${memberId} is not a member of group ${this.groupId}.`)
+    throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${this.groupId} has no member '${memberId}'`)
   }
 
   checkCommit(): never {
@@ -156,5 +156,5 @@ export function memberTombstones(groupId: string, memberId: string): MembershipR
 }
 
 export function notConsumerGroup(groupId: string): CoordinatorError {
-  return new CoordinatorError('GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
+  return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} exists with a type other than consumer`)
 }

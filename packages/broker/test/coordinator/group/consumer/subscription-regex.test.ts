@@ -64,13 +64,12 @@ describe('matching', () => {
 describe('rejected', () => {
   test('invalid RE2 syntax, with the reason', () => {
     expect(errorMessageOf('orders-(')).toBe(
-      'SubscribedTopicRegex `orders-(` is not a valid regular expression: ' +
-        'error parsing regexp: missing closing ): `orders-(`.'
+      'cannot compile the subscription pattern `orders-(`: ' + 'error parsing regexp: missing closing ): `orders-(`'
     )
     expect(errorMessageOf('(?=a)b')).toContain('unsupported Perl syntax: `(?=`')
     expect(errorMessageOf('(a)\\1')).toContain('invalid escape sequence: `\\1`')
     for (const text of ['[', '*a', 'a**', 'a{1001}', '((a{100}){100})', '(?<=a)b', '[z-a]', '('.repeat(2000)]) {
-      expect(errorMessageOf(text)).toContain('is not a valid regular expression')
+      expect(errorMessageOf(text)).toContain('cannot compile the subscription pattern')
     }
   })
 
