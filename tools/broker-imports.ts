@@ -107,12 +107,11 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'tiered-storage'
   ],
   'cluster-view': [
-    // Types only.
-    'admin/lag',
-    'console',
     'admin/acl',
+    'admin/lag',
     'cluster',
     'config',
+    'console',
     'controller',
     'coordinator',
     'metadata',

@@ -14,6 +14,7 @@ export type AppendErrorName =
 
 /** The batch was not appended and nothing changed. */
 export class AppendError extends Error {
+  // Callers may match on this released name.
   override readonly name = 'AppendRefused'
   readonly errorName: AppendErrorName
 

@@ -1,6 +1,13 @@
 // Lists, creates and deletes ACLs, and reads the settings of the authorizer.
 import { check } from '@streambus/client'
-import { type DeleteAclsResponse, type CreateAclsResponse, createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambus/protocol'
+import {
+  type CreateAclsResponse,
+  createAclsApi,
+  type DeleteAclsResponse,
+  deleteAclsApi,
+  describeAclsApi,
+  Errors
+} from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { Authorizer } from '../acl/authorizer.ts'
 import { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from '../acl/encoding.ts'
@@ -34,7 +41,10 @@ export async function createAcls(sender: Sender, rules: readonly AclRule[]): Pro
 }
 
 /** Returns one result per ACL, in order. */
-export async function deleteAcls(sender: Sender, rules: readonly AclRule[]): Promise<DeleteAclsResponse['filterResults']> {
+export async function deleteAcls(
+  sender: Sender,
+  rules: readonly AclRule[]
+): Promise<DeleteAclsResponse['filterResults']> {
   const { filterResults } = await sender.send(deleteAclsApi, { filters: rules.map(exactFilterOf) })
   return filterResults.map(result => {
     const { errorCode, errorMessage } = result.matchingAcls.find(acl => acl.errorCode !== 0) ?? result

@@ -1,8 +1,9 @@
 // Describes and alters the configs of topics, groups and brokers.
 import { check } from '@streambus/client'
-import { type IncrementalAlterConfigsResponse,
+import {
   type DescribeConfigsResponse,
   describeConfigsApi,
+  type IncrementalAlterConfigsResponse,
   incrementalAlterConfigsApi,
   listConfigResourcesApi
 } from '@streambus/protocol'
@@ -69,7 +70,11 @@ export async function settingsWithoutEffect(
 }
 
 /** Changes the given configs and leaves the others as they are (KIP-339). Returns one result per resource. */
-export async function incrementalAlterConfigs(sender: Sender, updates: readonly ConfigUpdate[], validateOnly: boolean): Promise<IncrementalAlterConfigsResponse['responses']> {
+export async function incrementalAlterConfigs(
+  sender: Sender,
+  updates: readonly ConfigUpdate[],
+  validateOnly: boolean
+): Promise<IncrementalAlterConfigsResponse['responses']> {
   const resources = updates.map(({ type: resourceType, name: resourceName, changes }) => ({
     resourceType,
     resourceName,

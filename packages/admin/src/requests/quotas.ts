@@ -1,6 +1,11 @@
 // Describes and alters client quotas.
 import { check } from '@streambus/client'
-import { type AlterClientQuotasResponse, type AlterClientQuotasRequest, alterClientQuotasApi, describeClientQuotasApi } from '@streambus/protocol'
+import {
+  type AlterClientQuotasRequest,
+  type AlterClientQuotasResponse,
+  alterClientQuotasApi,
+  describeClientQuotasApi
+} from '@streambus/protocol'
 import type { Sender } from './sender.ts'
 
 /** A null name is the default entity. */
@@ -56,6 +61,10 @@ export function entityParts(user: string | null | undefined, clientId: string | 
 }
 
 /** Returns one result per entity, in any order. */
-export async function alterQuotas(sender: Sender, entries: AlterClientQuotasRequest['entries'], validateOnly: boolean): Promise<AlterClientQuotasResponse['entries']> {
+export async function alterQuotas(
+  sender: Sender,
+  entries: AlterClientQuotasRequest['entries'],
+  validateOnly: boolean
+): Promise<AlterClientQuotasResponse['entries']> {
   return (await sender.send(alterClientQuotasApi, { entries, validateOnly })).entries
 }

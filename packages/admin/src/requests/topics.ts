@@ -1,6 +1,15 @@
 // Lists, creates, expands and deletes topics. Changes return one result per topic, whose error code the caller checks.
 import { check } from '@streambus/client'
-import { type DeleteTopicsResponse, type CreatePartitionsResponse, type CreateTopicsResponse, createPartitionsApi, createTopicsApi, deleteTopicsApi, metadataApi, ZERO_UUID } from '@streambus/protocol'
+import {
+  type CreatePartitionsResponse,
+  type CreateTopicsResponse,
+  createPartitionsApi,
+  createTopicsApi,
+  type DeleteTopicsResponse,
+  deleteTopicsApi,
+  metadataApi,
+  ZERO_UUID
+} from '@streambus/protocol'
 import type { ConfigChange } from './configs.ts'
 import { type Sender, TIMEOUT_MS } from './sender.ts'
 
@@ -85,7 +94,11 @@ export async function createPartitions(
   return (await sender.send(createPartitionsApi, { topics, timeoutMs, validateOnly })).results
 }
 
-export async function deleteTopics(sender: Sender, names: readonly string[], timeoutMs = TIMEOUT_MS): Promise<DeleteTopicsResponse['responses']> {
+export async function deleteTopics(
+  sender: Sender,
+  names: readonly string[],
+  timeoutMs = TIMEOUT_MS
+): Promise<DeleteTopicsResponse['responses']> {
   // Version 6 replaces `topicNames` with `topics`.
   const hasTopicIds = ((await sender.versionOf(deleteTopicsApi)) ?? 0) >= 6
   const topics = hasTopicIds ? names.map(name => ({ name, topicId: ZERO_UUID })) : []

@@ -1,6 +1,11 @@
 // Describes and changes SCRAM users.
 import { check, SCRAM_MECHANISMS, scramUpsertion } from '@streambus/client'
-import { type AlterUserScramCredentialsResponse, alterUserScramCredentialsApi, describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
+import {
+  type AlterUserScramCredentialsResponse,
+  alterUserScramCredentialsApi,
+  describeUserScramCredentialsApi,
+  Errors
+} from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import type { Sender } from './sender.ts'
 
@@ -36,7 +41,10 @@ export async function readUsers(sender: Sender): Promise<Map<string, readonly Sc
 }
 
 /** Sends all changes in one request, and returns one result per user. For Apache Kafka, use `splitByMechanism`. */
-export async function alterCredentials(sender: Sender, changes: readonly CredentialChange[]): Promise<AlterUserScramCredentialsResponse['results']> {
+export async function alterCredentials(
+  sender: Sender,
+  changes: readonly CredentialChange[]
+): Promise<AlterUserScramCredentialsResponse['results']> {
   const deletions = []
   const upsertions = []
   for (const { name, mechanisms, password } of changes) {

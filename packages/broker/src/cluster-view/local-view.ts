@@ -253,10 +253,10 @@ export class LocalView implements BrokerView {
       const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
       let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
       for (const { log } of partitions.in(directory)) usedBytes += log.sizeBytes + log.indexFiles.indexFileBytes
-      const { refusal, failing, warning, isStalled } = diskWatch.stateOf(directory)
+      const { rejection, failing, warning, isStalled } = diskWatch.stateOf(directory)
       const { space, error } = this.#spaceOf(directory.path, isStalled)
       const { path } = directory
-      const state = { refusal: refusal ?? failing, warning, isStalled }
+      const state = { refusal: rejection ?? failing, warning, isStalled }
       return { path, isNew: newPaths.has(path), usedBytes, space, error, ...state }
     })
     const failed = failedDirectories.map(({ path, error }) => {

@@ -8,13 +8,13 @@ export interface PeerSocketsOptions {
   readonly disk: Disk
   readonly clock: Clock
   /** A peer does not use TLS, or its certificate is from another CA. */
-  readonly onRefused?: TlsErrorListener
+  readonly onTlsError?: TlsErrorListener
 }
 
 /** Each broker issues its own certificate and renews it before it expires. Rejects with a message for the operator. */
 export async function peerSockets(
   { values }: Pick<Config, 'values'>,
-  { disk, clock, onRefused }: PeerSocketsOptions
+  { disk, clock, onTlsError: onRefused }: PeerSocketsOptions
 ): Promise<Sockets> {
   const { plainSockets, tlsSockets } = await import('@streambus/raft/network')
   if (values['cluster.ssl.ca.location'] === '') return plainSockets()

@@ -195,7 +195,7 @@ class ProduceCall {
       const message = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
       return errorFields('NOT_ENOUGH_REPLICAS', message)
     }
-    const diskProblem = leader.replica.directory.refusal
+    const diskProblem = leader.replica.directory.rejection
     return diskProblem === null ? null : errorFields('KAFKA_STORAGE_ERROR', diskProblem)
   }
 

@@ -12,7 +12,7 @@ export function consumerGroupHeartbeatHandler({
 }: Services<'groups'>): HandlerOf<typeof consumerGroupHeartbeatApi> {
   return handler(consumerGroupHeartbeatApi, async (request, { apiVersion, clientId, session, access }) => {
     const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
-    if (groupId.trim() === '') return heartbeatError(invalid("GroupId can't be empty."))
+    if (groupId.trim() === '') return heartbeatError(invalid('the group id is empty'))
     if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
     if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
       return heartbeatError(TOPIC_DENIED)

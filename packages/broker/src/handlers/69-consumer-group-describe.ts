@@ -50,7 +50,7 @@ function mayDescribeTopics({ members }: GroupResponse, access: Access): boolean 
 }
 
 async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupResponse> {
-  if (groupId === '') return errorResponse(groupId, 'INVALID_GROUP_ID', "GroupId can't be empty.")
+  if (groupId === '') return errorResponse(groupId, 'INVALID_GROUP_ID', 'the group id is empty')
   try {
     const found = await groups.describeConsumer(groupId)
     if (found === null) {

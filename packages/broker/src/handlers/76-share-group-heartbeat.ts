@@ -12,7 +12,7 @@ export function shareGroupHeartbeatHandler({ groups }: Services<'groups'>): Hand
     if (!access.isAllowed('READ', 'GROUP', groupId)) return heartbeatError(GROUP_DENIED)
     if (subscribedTopics?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name)))
       return heartbeatError(TOPIC_DENIED)
-    if (groupId.trim() === '') return heartbeatError(invalid("GroupId can't be empty."))
+    if (groupId.trim() === '') return heartbeatError(invalid('the group id is empty'))
     const heartbeat = { ...member, subscribedTopics, clientId, clientHost: memberHost(session.host) }
     try {
       const { assignment, ...response } = await groups.share.heartbeat(groupId, heartbeat)

@@ -136,7 +136,7 @@ export class FrameReader {
     const change = backlogBytes - this.#backlogBytes
     this.#backlogBytes = backlogBytes
     if (change > 0) this.#options.budget.take(change)
-    else if (change < 0) this.#options.budget.give(-change)
+    else if (change < 0) this.#options.budget.release(-change)
   }
 
   /** `isBacklog` means that `buffer` is this reader's backlog, not the shared scratch buffer. */
@@ -235,7 +235,7 @@ export class FrameReader {
     const bytes = this.#chargedBytes
     this.#chargedBytes = 0
     this.#isStarved = false
-    if (bytes > 0) this.#options.budget.give(bytes)
+    if (bytes > 0) this.#options.budget.release(bytes)
   }
 }
 

@@ -38,7 +38,7 @@ export class MemoryBudget {
     this.#usedBytes += bytes
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#usedBytes -= bytes
     assert(this.#usedBytes >= 0, 'no more is given back than was taken')
     if (bytes === 0) return

@@ -218,7 +218,7 @@ export class Outbox implements Evictable {
   #charge(bytes: number): void {
     this.#heldBytes += bytes
     if (bytes > 0) this.#options.budget.take(bytes)
-    else this.#options.budget.give(-bytes)
+    else this.#options.budget.release(-bytes)
   }
 
   #writeBuffered(ready: readonly PendingResponse[], flushedMs: number): void {

@@ -39,7 +39,7 @@ export class ResponseMemoryLimit {
     this.#usedBytes += bytes
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#usedBytes -= bytes
   }
 

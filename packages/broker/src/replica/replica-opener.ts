@@ -202,7 +202,7 @@ export class ReplicaOpener {
     const counts = new Map(directories.map(directory => [directory, this.#byDirectory.get(directory)?.size ?? 0]))
     return node => {
       if (node !== nodeId) return ''
-      const open = directories.filter(directory => stateOf(directory).refusal === null)
+      const open = directories.filter(directory => stateOf(directory).rejection === null)
       const candidates = open.length > 0 ? open : directories
       const count = (directory: LogDirectory): number => counts.get(directory) ?? 0
       const chosen = candidates.reduce((least, next) => (count(next) < count(least) ? next : least))

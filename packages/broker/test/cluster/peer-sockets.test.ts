@@ -24,7 +24,7 @@ function sockets(brokerId: number, ca: KeyAndCertificate = authority): Promise<S
   return peerSockets({ values: { 'node.id': brokerId, ...places } } as never, {
     disk,
     clock,
-    onRefused: (address, { code, message }) => void refused.push(`${brokerId}: ${address} ${code ?? message}`)
+    onTlsError: (address, { code, message }) => void refused.push(`${brokerId}: ${address} ${code ?? message}`)
   })
 }
 

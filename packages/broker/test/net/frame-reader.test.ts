@@ -109,7 +109,7 @@ test("a frame's buffer grows as data arrives, and waits for the memory budget", 
   pump()
   expect(reader.isStarved).toBe(true)
   expect(frames).toEqual([])
-  budget.give(150_000)
+  budget.release(150_000)
   reader.resume()
   // 300 kB exceed the budget of 200 kB, which only its sole holder may do.
   pump()
@@ -150,6 +150,6 @@ test('a release of memory causes one retry for each starved reader with a backlo
     }
     budget.wait(retry)
   }
-  budget.give(1)
+  budget.release(1)
   expect(tries).toBe(40)
 })

@@ -209,7 +209,7 @@ test('the memory for requests, which only a single request may exceed', () => {
   const budget = new MemoryBudget(1_000)
   expect([budget.tryTake(600), budget.tryTake(401), budget.tryTake(400)]).toEqual([true, false, true])
   expect(budget.tryTake(1, 600)).toBe(false)
-  budget.give(400)
+  budget.release(400)
   expect(budget.tryTake(401, 600)).toBe(true)
 })
 

@@ -149,7 +149,7 @@ test('a client that has just read data is not evicted, and small responses stay 
     evict() {
       evicted.push(name)
       budget.markUnblocked(this)
-      budget.give(600_000)
+      budget.release(600_000)
     }
   })
   const [first, second] = [holder('first'), holder('second')]

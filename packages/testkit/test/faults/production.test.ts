@@ -23,6 +23,8 @@ test('production code neither imports the testkit nor passes hooks to a broker',
 })
 
 test('no request leads to a forced rebalance', () => {
-  const definitions = ['classic/classic-group-manager.ts', 'group-shard.ts'].map(file => `broker/src/coordinator/group/${file}`)
+  const definitions = ['classic/classic-group-manager.ts', 'group-shard.ts'].map(
+    file => `broker/src/coordinator/group/${file}`
+  )
   expect(filesWith(/forceRebalance/)).toEqual(definitions)
 })

@@ -277,7 +277,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   /** Appends the records as one batch, and returns their timestamp. */
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     const { clock, format } = this.#options
-    const rejection = this.leadership.replica.directory.refusal
+    const rejection = this.leadership.replica.directory.rejection
     if (rejection !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', rejection)
     const timestamp = clock.wallMs()
     this.#builder.reset()

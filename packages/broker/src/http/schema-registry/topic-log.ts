@@ -129,8 +129,8 @@ export class SchemaTopic implements SchemaLog {
     const leader = this.#leader()
     // Nothing is awaited between this check and the append.
     if (expected !== undefined && !endsAt(leader, expected)) throw new WriterFenced()
-    const { refusal } = leader.replica.directory
-    if (refusal !== null) throw new SchemaLogError(refusal)
+    const { rejection } = leader.replica.directory
+    if (rejection !== null) throw new SchemaLogError(rejection)
     const timestamp = this.#options.clock.wallMs()
     this.#builder.reset()
     for (const { key, value } of records) {

@@ -220,8 +220,8 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
     phases.send.spent(numbers[at + 2] as number)
   })
   metrics.beforeRender(() => {
-    ended.count()
-    sent.count()
+    ended.flush()
+    sent.flush()
   })
   return {
     trailingBytes: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
@@ -348,14 +348,14 @@ export class MeasurementBuffer {
 
   /** Reserves a row and returns its start index. The caller must write every column. */
   next(): number {
-    if (this.#end === this.numbers.length) this.count()
+    if (this.#end === this.numbers.length) this.flush()
     const at = this.#end
     this.#end += this.#width
     return at
   }
 
   /** Flushes the buffered rows. Call before the metrics are read. */
-  count(): void {
+  flush(): void {
     for (let at = 0; at < this.#end; at += this.#width) this.#count(this.numbers, at)
     this.#end = 0
   }

@@ -192,7 +192,7 @@ export function bindDisks(
         fields
       })
     },
-    stallRefusal(path, problem) {
+    stallRejection(path, problem) {
       cells.logDirectoryRefusing.child(path, 'stall').set(problem === null ? 0 : 1)
       if (problem !== null) log.error(problem, { event: 'disk_stalled_refusing', log_dir: path })
     },
@@ -206,7 +206,7 @@ export function bindDisks(
         log.info('the disk has enough free space again', { event: 'disk_space_enough', log_dir: path })
       else log.warn(warning, { event: 'disk_space_low', log_dir: path })
     },
-    fullRefusal(path, problem) {
+    fullRejection(path, problem) {
       updateFullGauge(path, { isReserveInUse: problem !== null })
       if (problem === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
       else log.error(problem, { event: 'disk_full', log_dir: path })
@@ -216,7 +216,7 @@ export function bindDisks(
       if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
       else log.error(failing, { event: 'disk_full', log_dir: path })
     },
-    spaceRefusal(path, problem) {
+    spaceRejection(path, problem) {
       cells.logDirectoryRefusing.child(path, 'space').set(problem === null ? 0 : 1)
       if (problem === null) log.info('produce requests are accepted again', { event: 'disk_full_ended', log_dir: path })
       else log.error(problem, { event: 'disk_full', log_dir: path })

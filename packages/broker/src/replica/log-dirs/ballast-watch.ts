@@ -13,7 +13,7 @@ const RETRY_MS = 5_000
 
 export interface BallastProbe {
   /** Called when producers are rejected because the ballast is released, and with null when it is restored. */
-  fullRefusal(path: string, rejection: string | null): void
+  fullRejection(path: string, rejection: string | null): void
 }
 
 interface WatchedDirectory {
@@ -78,7 +78,7 @@ export class BallastWatch {
       if (isFull === state.isFull) continue
       const rejection = isFull ? rejectionMessage(directory) : null
       state.setFull(rejection)
-      this.#context.probe.fullRefusal(directory.path, rejection)
+      this.#context.probe.fullRejection(directory.path, rejection)
     }
   }
 

@@ -37,7 +37,7 @@ export class DirectoryState {
   }
 
   /** Why producers are rejected, as a message for them and the operator; null while they are accepted. */
-  get refusal(): string | null {
+  get rejection(): string | null {
     return this.#stallRejection ?? this.#fullRejection ?? this.#spaceRejection
   }
 

@@ -74,7 +74,7 @@ export class DiskWatch {
     const full = [...this.#states.values()].filter(({ isFull }) => isFull)
     const own = full.find(state => path.startsWith(`${state.path}/`))
     const blocking = own ?? (full.length === this.#states.size ? full[0] : undefined)
-    return blocking?.refusal ?? null
+    return blocking?.rejection ?? null
   }
 
   /** Called after startup. Allocates the ballast as soon as there is space, and rejects producers until then. */

@@ -23,7 +23,7 @@ export interface SpaceProbe {
   /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void
   /** Called when producers are rejected, and with null when they are accepted again. */
-  spaceRefusal(path: string, rejection: string | null): void
+  spaceRejection(path: string, rejection: string | null): void
   /** Called when writes fail for lack of space although no limit is reached, and with null when they recover. */
   writesFailing(path: string, failing: string | null): void
 }
@@ -69,7 +69,7 @@ export class SpaceWatch {
     const rejection = this.#isRejecting ? `${free}, ${rejectionMessage(rejectBelow)}` : null
     state.setSpace(warning, rejection)
     if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
-    if (this.#isRejecting !== wasRejecting) probe.spaceRefusal(state.path, rejection)
+    if (this.#isRejecting !== wasRejecting) probe.spaceRejection(state.path, rejection)
     return rejectBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectBelow
   }
 

@@ -17,7 +17,7 @@ export interface StallProbe {
   /** Called once per stall, when it exceeds the first limit. */
   stalled(path: string, runningMs: number): void
   /** Called when producers are rejected, and with null when they are accepted again. */
-  stallRefusal(path: string, rejection: string | null): void
+  stallRejection(path: string, rejection: string | null): void
   stallEnded(path: string): void
 }
 
@@ -66,7 +66,7 @@ export class StallWatch {
   #report(runningMs: number, rejection: string | null): void {
     const { state, probe } = this.#options
     if (state.isStalled && !this.#isReported) probe.stalled(state.path, runningMs)
-    if ((rejection !== null) !== this.#isRejecting) probe.stallRefusal(state.path, rejection)
+    if ((rejection !== null) !== this.#isRejecting) probe.stallRejection(state.path, rejection)
     if (!state.isStalled && this.#isReported) probe.stallEnded(state.path)
     this.#isReported = state.isStalled
     this.#isRejecting = rejection !== null

@@ -49,7 +49,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
   if (listener === null) return singleBroker(context.clock)
   const listen = listenText(listener)
   const { NetworkPeers } = await import('../../cluster/network-peers.ts')
-  const sockets = context.sockets ?? (await peerSockets(config, { ...context, onRefused: peerLines(log, repeated) }))
+  const sockets = context.sockets ?? (await peerSockets(config, { ...context, onTlsError: peerLines(log, repeated) }))
   const peers: NetworkPeers = new NetworkPeers({
     ...context,
     sockets: context.testHooks?.sockets(sockets) ?? sockets,

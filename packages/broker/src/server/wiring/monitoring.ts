@@ -114,6 +114,6 @@ export function createHistoryArchive(options: BrokerOptions, running: Running): 
     timelines: running.timelines,
     bytesMax,
     isStalled: () => state.isStalled,
-    diskProblem: () => (state.isStalled ? null : (state.refusal ?? state.failing))
+    diskProblem: () => (state.isStalled ? null : (state.rejection ?? state.failing))
   })
 }

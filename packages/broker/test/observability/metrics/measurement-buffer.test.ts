@@ -14,7 +14,7 @@ test('each row is counted once and in order, however many are added between two 
           rows.numbers.set(row, rows.next())
           added.push(row)
         }
-        rows.count()
+        rows.flush()
         expect(counted).toEqual(added)
       }
     }),

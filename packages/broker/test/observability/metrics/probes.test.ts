@@ -170,9 +170,9 @@ describe('bindDisks', () => {
     const { cells, probe, events } = setup()
     probe.syncRunning('/a', 6_000)
     probe.stalled('/a', 6_000)
-    probe.stallRefusal('/a', '/a: slow')
+    probe.stallRejection('/a', '/a: slow')
     expect(cells.logDirectoryRefusing.child('/a', 'stall').value).toBe(1)
-    probe.stallRefusal('/a', null)
+    probe.stallRejection('/a', null)
     probe.stallEnded('/a')
     probe.stalled('/a', 5_500)
     expect(events()).toEqual([
@@ -188,13 +188,13 @@ describe('bindDisks', () => {
   it('logs low disk space, rejected writes, and the end of each', () => {
     const { cells, probe, events } = setup()
     probe.spaceLow('/b', '/b: low')
-    probe.spaceRefusal('/b', '/b: full')
+    probe.spaceRejection('/b', '/b: full')
     const values = () => [
       cells.logDirectorySpaceLow.child('/b').value,
       cells.logDirectoryRefusing.child('/b', 'space').value
     ]
     expect(values()).toEqual([1, 1])
-    probe.spaceRefusal('/b', null)
+    probe.spaceRejection('/b', null)
     probe.spaceLow('/b', null)
     expect(values()).toEqual([0, 0])
     expect(events()).toEqual([
@@ -211,10 +211,10 @@ describe('bindDisks', () => {
     const now = (): void => void values.push(cells.logDirectoryRefusing.child('/a', 'full').value)
     probe.writesFailing('/a', '/a: writes fail')
     now()
-    probe.fullRefusal('/a', '/a: full')
+    probe.fullRejection('/a', '/a: full')
     probe.writesFailing('/a', null)
     now()
-    probe.fullRefusal('/a', null)
+    probe.fullRejection('/a', null)
     now()
     expect(values).toEqual([1, 1, 0])
     expect(cells.logDirectoryRefusing.child('/b', 'full').value).toBe(0)

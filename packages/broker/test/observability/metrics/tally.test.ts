@@ -94,7 +94,7 @@ test('a rejected produce request counts for each of its partitions, also with ac
     expect(counts()).toEqual([1, 1, 2, 1].map(count => count * acks))
     produce(plane, 't', batchOf(['a']), acks)
     produce(plane, 'missing', batchOf(['a']), acks)
-    vi.spyOn(plane.partitions.find('t', 0)?.directory as DirectoryState, 'refusal', 'get').mockReturnValueOnce('full')
+    vi.spyOn(plane.partitions.find('t', 0)?.directory as DirectoryState, 'rejection', 'get').mockReturnValueOnce('full')
     produce(plane, 't', batchOf(['a']), acks)
     await plane.settle()
   }

@@ -47,11 +47,11 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
   const probe: DiskWatchProbe = {
     syncRunning() {},
     stalled: path => events.push(`${path} stalled`),
-    stallRefusal: (path, refusal) => events.push(`${path} ${refusal === null ? 'unstuck' : 'stuck'}`),
+    stallRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'unstuck' : 'stuck'}`),
     stallEnded: path => events.push(`${path} ended`),
     spaceLow: (path, warning) => events.push(`${path} ${warning === null ? 'roomy' : 'low'}`),
-    spaceRefusal: (path, refusal) => events.push(`${path} ${refusal === null ? 'back' : 'full'}`),
-    fullRefusal: (path, refusal) => events.push(`${path} ${refusal === null ? 'kept' : 'given'}`),
+    spaceRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'back' : 'full'}`),
+    fullRejection: (path, refusal) => events.push(`${path} ${refusal === null ? 'kept' : 'given'}`),
     writesFailing: (path, failing) => events.push(`${path} writes ${failing === null ? 'work' : 'fail'}`)
   }
   const watch = new DiskWatch({
@@ -75,16 +75,16 @@ describe('a stalled fsync', () => {
     clock.advance(5_000)
     expect([events, stateA.isStalled]).toEqual([[], false])
     clock.advance(25_000)
-    expect([events, stateA.isStalled, stateA.refusal]).toEqual([['/a stalled'], true, null])
+    expect([events, stateA.isStalled, stateA.rejection]).toEqual([['/a stalled'], true, null])
     expect(stateA.warning).toContain('/a: an fsync has been pending for 30 s')
     clock.advance(1_000)
-    expect(stateA.refusal).toMatch(/^\/a: .* for 31 s, longer than log\.dir\.stall\.refuse\.ms \(30000\)/)
-    expect([stateB.refusal, stateB.isStalled]).toEqual([null, false])
+    expect(stateA.rejection).toMatch(/^\/a: .* for 31 s, longer than log\.dir\.stall\.refuse\.ms \(30000\)/)
+    expect([stateB.rejection, stateB.isStalled]).toEqual([null, false])
     clock.advance(20_000)
     began.delete(a)
     clock.advance(1_000)
     expect(events).toEqual(['/a stalled', '/a stuck', '/a unstuck', '/a ended'])
-    expect([stateA.refusal, stateA.warning, stateA.isStalled]).toEqual([null, null, false])
+    expect([stateA.rejection, stateA.warning, stateA.isStalled]).toEqual([null, null, false])
     clock.advance(120_000)
     expect([events.length, stuck]).toEqual([4, []])
   })
@@ -128,12 +128,12 @@ describe('free space', () => {
     const { clock, disk, events, stateA } = setup()
     disk.free = 5 * GIB - 1
     clock.advance(1_000)
-    expect([events, stateA.refusal, stateA.isStalled]).toEqual([['/a low', '/b low'], null, false])
+    expect([events, stateA.rejection, stateA.isStalled]).toEqual([['/a low', '/b low'], null, false])
     expect(stateA.warning).toContain('log.dir.free.warn.bytes')
     disk.free = GIB - 1
     clock.advance(10_000)
     expect(events.slice(2)).toEqual(['/a full', '/b full'])
-    expect(stateA.refusal).toMatch(/^\/a: 1073741823 of \d+ bytes are free, fewer than log\.dir\.free\.refuse\.bytes/)
+    expect(stateA.rejection).toMatch(/^\/a: 1073741823 of \d+ bytes are free, fewer than log\.dir\.free\.refuse\.bytes/)
   })
 
   test('accepts producers again when a little more than the limit is free', () => {
@@ -146,9 +146,9 @@ describe('free space', () => {
     }
     expect(at(GIB - 1)).toEqual(['/a low', '/a full'])
     expect(at(GIB)).toEqual([])
-    expect(stateA.refusal).not.toBe(null)
+    expect(stateA.rejection).not.toBe(null)
     expect(at(1.1 * GIB + 1)).toEqual(['/a back'])
-    expect([stateA.refusal, at(GIB + 1)]).toEqual([null, []])
+    expect([stateA.rejection, at(GIB + 1)]).toEqual([null, []])
     expect(at(100 * GIB)).toEqual(['/a roomy'])
     expect(stateA.warning).toBe(null)
   })
@@ -195,7 +195,7 @@ describe('free space', () => {
     expect(events).toEqual([])
     stateA.writeFailed()
     clock.advance(1_000)
-    expect([events, stateA.refusal]).toEqual([['/a writes fail'], null])
+    expect([events, stateA.rejection]).toEqual([['/a writes fail'], null])
     expect(stateA.failing).toContain('/a: writes fail for lack of disk space')
     clock.advance(60_000)
     // A disk quota fails writes although the file system reports free space.
@@ -226,7 +226,7 @@ describe('free space', () => {
     disk.problem = new DiskError({ code: 'EIO', operation: 'statfs', path: '/a' })
     disk.free = 100 * GIB
     clock.advance(1_000)
-    expect([events.length, stateA.refusal === null]).toEqual([4, false])
+    expect([events.length, stateA.rejection === null]).toEqual([4, false])
   })
 
   test('is checked at startup, and not while the disk is stalled', () => {
@@ -234,7 +234,7 @@ describe('free space', () => {
     watch.stop()
     disk.free = 0
     watch.start()
-    expect(watch.stateOf(a).refusal).not.toBe(null)
+    expect(watch.stateOf(a).rejection).not.toBe(null)
     began.set(a, clock.monotonicMs())
     began.set(b, clock.monotonicMs())
     clock.advance(6_000)
@@ -256,7 +256,7 @@ describe('the ballast', () => {
   test('is not allocated during startup or after shutdown', () => {
     const { clock, disk, watch, a, stateA, events } = setup()
     clock.advance(10_000)
-    expect([disk.exists('/a/.ballast'), stateA.refusal, stateA.releaseBallast()]).toEqual([false, null, false])
+    expect([disk.exists('/a/.ballast'), stateA.rejection, stateA.releaseBallast()]).toEqual([false, null, false])
     watch.reserveBallast()
     expect([disk.exists('/a/.ballast'), disk.exists('/b/.ballast')]).toEqual([true, true])
     watch.stop()
@@ -266,20 +266,24 @@ describe('the ballast', () => {
   test('rejects producers from its release until twice its size is free', () => {
     const { clock, disk, events, stateA, has } = full(true)
     expect([stateA.releaseBallast(), has('/a'), events]).toEqual([true, false, ['/a given']])
-    expect(stateA.refusal).toMatch(/^\/a: the disk is full, .* free 2097152 bytes, delete records/)
+    expect(stateA.rejection).toMatch(/^\/a: the disk is full, .* free 2097152 bytes, delete records/)
     expect([stateA.isFull, stateA.isStalled, stateA.releaseBallast()]).toEqual([true, false, false])
     disk.free = 2 * BALLAST_BYTES - 1
     clock.advance(60_000)
     expect([stateA.isFull, has('/a')]).toEqual([true, false])
     disk.free++
     clock.advance(1_000)
-    expect([stateA.refusal, has('/a'), events]).toEqual([null, true, ['/a given', '/a kept']])
+    expect([stateA.rejection, has('/a'), events]).toEqual([null, true, ['/a given', '/a kept']])
   })
 
   test('counts for all directories of a filesystem, and for no other', () => {
     const split = full(true)
     split.stateA.releaseBallast()
-    expect([split.stateA.isFull, split.stateB.refusal, split.watch.diskFullReason('/b/x')]).toEqual([true, null, null])
+    expect([split.stateA.isFull, split.stateB.rejection, split.watch.diskFullReason('/b/x')]).toEqual([
+      true,
+      null,
+      null
+    ])
     expect(split.watch.diskFullReason('/a/x')).toContain('/a: the disk is full')
     split.stateB.releaseBallast()
     expect(split.watch.diskFullReason('/elsewhere')).toContain('/a: the disk is full')
@@ -342,9 +346,9 @@ test('for any sequence of fsyncs, pauses and free space, the state matches the l
         }
         expect(countedMs).toBeLessThanOrEqual(60_000)
         expect(stateA.isStalled).toBe(countedMs > 5_000)
-        if (countedMs > 30_000) expect(stateA.refusal).toContain('stall.refuse')
-        else if (countedMs <= 5_000 && freeGib < 1) expect(stateA.refusal).toContain('free.refuse')
-        else if (countedMs <= 5_000 && freeGib > 1) expect(stateA.refusal).toBe(null)
+        if (countedMs > 30_000) expect(stateA.rejection).toContain('stall.refuse')
+        else if (countedMs <= 5_000 && freeGib < 1) expect(stateA.rejection).toContain('free.refuse')
+        else if (countedMs <= 5_000 && freeGib > 1) expect(stateA.rejection).toBe(null)
       }
     })
   )
