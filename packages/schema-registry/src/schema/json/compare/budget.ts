@@ -1,17 +1,23 @@
-// The work limits of one comparison, and pattern matching, which counts against them.
-import type { RE2JS } from 're2js'
+// The work limits of one comparison, and the cached work that counts against them only once.
 import { SchemaInvalid } from '../../parsed-schema.ts'
+import type { JsonNode } from '../node.ts'
 import { compilePattern } from '../pattern.ts'
+import { matchCostOf } from './pattern-cost.ts'
 
+/** Limits the distinct pairs. A repeated pair costs only steps. */
 const PAIRS_MAX = 200_000
 /** Limits the work within pairs. A step takes about as long as one lookup in a Map. */
-const STEPS_MAX = 5_000_000
+const STEPS_MAX = 10_000_000
 /** The cost of compiling a pattern, per source character and per RE2 instruction. */
-const COMPILE_STEPS = 20
+const COMPILE_STEPS = 40
+/** The cost of starting a match and caching its result. */
+const MATCH_STEPS = 20
 
 /** Every method throws SchemaInvalid past a limit. */
 export class Budget {
-  readonly #patterns = new Map<string, RE2JS | null>()
+  /** The values of each `enum` or `const` as comparable texts. */
+  readonly valueTexts = new Map<JsonNode, ReadonlySet<string>>()
+  readonly #matchers = new Map<string, (name: string) => boolean>()
   #pairs = 0
   #steps = 0
 
@@ -27,13 +33,23 @@ export class Budget {
 
   /** A pattern that RE2 cannot run matches nothing. */
   matches(source: string, name: string): boolean {
-    let pattern = this.#patterns.get(source)
-    if (pattern === undefined) {
-      pattern = compilePattern(source)
-      this.#patterns.set(source, pattern)
-      this.spend(COMPILE_STEPS * (source.length + (pattern?.programSize() ?? 0)))
+    this.spend(3 + (source.length + name.length) / 16)
+    return (this.#matchers.get(source) ?? this.#addMatcher(source))(name)
+  }
+
+  #addMatcher(source: string): (name: string) => boolean {
+    const pattern = compilePattern(source)
+    this.spend(COMPILE_STEPS * (source.length + (pattern?.programSize() ?? 0)))
+    const costOf = pattern && matchCostOf(pattern)
+    const results = new Map<string, boolean>()
+    const matcher = (name: string): boolean => {
+      if (pattern && costOf && !results.has(name)) {
+        this.spend(MATCH_STEPS + costOf(name.length))
+        results.set(name, pattern.matcher(name).find())
+      }
+      return results.get(name) === true
     }
-    this.spend((name.length + 1) * (pattern?.programSize() ?? 1))
-    return pattern?.matcher(name).find() === true
+    this.#matchers.set(source, matcher)
+    return matcher
   }
 }

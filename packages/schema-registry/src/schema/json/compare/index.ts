@@ -5,7 +5,7 @@ import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { combinations, hasCompatiblePart } from './logic.ts'
-import { arrays, objects } from './members.ts'
+import { arrays, loadItems, objects } from './members.ts'
 import { finding, type Rule, Solver } from './solver.ts'
 import { assertions, values } from './validation.ts'
 
@@ -37,9 +37,10 @@ function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
   if (nameOf(reader) !== nameOf(writer)) {
     if (isBytes(reader) && isBytes(writer)) return
     if (!(yield* hasCompatiblePart(pair, budget)))
-      yield finding('TYPE_CHANGED', '', `has ${nameOf(reader)}`, `has ${nameOf(writer)}`)
+      yield finding('TYPE_CHANGED', '', `has ${labelOf(reader)}`, `has ${labelOf(writer)}`)
     return
   }
+  if (areBoth(pair, 'array')) loadItems(pair, budget)
   if ('keywords' in reader && 'keywords' in writer) yield* assertions({ reader, writer }, budget)
   if (areBoth(pair, 'values')) yield* values(pair, budget)
   if (areBoth(pair, 'object')) yield* objects(pair, budget)
@@ -61,6 +62,11 @@ function areBoth<Kind extends JsonNode['kind']>(
 /** Kafka Connect marks binary data with this keyword. The JSON type that represents the data may change. */
 function isBytes(node: JsonNode): boolean {
   return 'keywords' in node && node.keywords['connect.type'] === 'bytes'
+}
+
+/** The name for messages. The rules treat `integer` as a restricted `number`. */
+function labelOf(node: JsonNode): string {
+  return node.kind === 'number' && node.isInteger ? 'integer' : nameOf(node)
 }
 
 function nameOf(node: JsonNode): string {

@@ -33,16 +33,7 @@ export function* combinations({ reader, writer }: Pair<Combined>, budget: Budget
     yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${read} conditions`, `has only ${written}`)
   if (writer.how !== 'allOf' && read < written)
     yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${written}`)
-  budget.spend(written)
-  const candidates: number[][] = []
-  for (const writerPart of writer.parts) {
-    const indexes: number[] = []
-    for (const [index, part] of reader.parts.entries()) {
-      if (yield { reader: part(), writer: writerPart() }) indexes.push(index)
-    }
-    candidates.push(indexes)
-  }
-  if (matchingSize(candidates, budget) < Math.min(read, written)) {
+  if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(read, written)) {
     const inWriter = 'has subschemas that cannot be paired with compatible ones in it'
     yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.how}`, inWriter)
   }
@@ -54,18 +45,56 @@ function canReplace(reader: Combined, writer: Combined): boolean {
   return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
 }
 
-/** The size of a maximum bipartite matching. Each list holds the reader parts that can read one writer part. */
-function matchingSize(candidates: readonly (readonly number[])[], budget: Budget): number {
-  const owners = new Map<number, readonly number[]>()
-  const assign = (list: readonly number[], visited: Set<unknown>): boolean => {
-    if (visited.has(list)) return false
-    visited.add(list)
-    budget.spend(list.length)
-    const chosen =
-      list.find(index => !owners.has(index)) ?? list.find(index => assign(owners.get(index) ?? [], visited))
-    if (chosen !== undefined) owners.set(chosen, list)
-    return chosen !== undefined
+/** A writer part that needs a reader part. */
+interface Search {
+  readonly writer: JsonNode
+  /** The index of the reader part that this writer part would release, and the search that would take it. */
+  readonly releases?: { readonly index: number; readonly to: Search }
+}
+
+interface Matching {
+  readonly readers: readonly JsonNode[]
+  /** The unassigned reader parts, by index. */
+  readonly free: Map<number, JsonNode>
+  /** The writer part of each assigned reader part, by the reader part's index. */
+  readonly owners: Map<number, JsonNode>
+}
+
+/**
+ * The size of a maximum bipartite matching between compatible parts. Parts are compared on demand, so parts that keep
+ * their order need about one comparison each.
+ */
+function* matchingSize({ reader, writer }: Pair<Combined>, budget: Budget): Rule<number> {
+  if (reader.parts.length === 0 || writer.parts.length === 0) return 0
+  budget.spend(3 * (reader.parts.length + writer.parts.length))
+  const readers = reader.parts.map(part => part())
+  const matching: Matching = { readers, free: new Map(readers.entries()), owners: new Map() }
+  for (const part of writer.parts.map(each => each())) if (matching.free.size > 0) yield* assign(part, matching, budget)
+  return matching.owners.size
+}
+
+/** Finds a reader part for a writer part, by a breadth-first search for an augmenting path. */
+function* assign(part: JsonNode, matching: Matching, budget: Budget): Rule {
+  const searches: Search[] = [{ writer: part }]
+  const visited = new Set<number>()
+  for (const search of searches) {
+    const { writer } = search
+    for (const [index, reader] of matching.free) {
+      if (yield { reader, writer }) return augment(matching, index, search)
+    }
+    budget.spend(matching.readers.length)
+    for (const [index, reader] of matching.readers.entries()) {
+      const owner = matching.owners.get(index)
+      if (owner === undefined || visited.has(index) || !(yield { reader, writer })) continue
+      visited.add(index)
+      searches.push({ writer: owner, releases: { index, to: search } })
+    }
   }
-  for (const list of candidates) assign(list, new Set())
-  return owners.size
+}
+
+/** Assigns a free reader part, and reassigns each reader part that is released as a result. */
+function augment({ free, owners }: Matching, index: number, search: Search): void {
+  free.delete(index)
+  owners.set(index, search.writer)
+  for (let move = search.releases; move !== undefined; move = move.to.releases) owners.set(move.index, move.to.writer)
 }

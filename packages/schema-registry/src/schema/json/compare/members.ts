@@ -17,6 +17,15 @@ interface Member {
   readonly path: string
 }
 
+/** Loads the schema of each tuple position, so that an invalid one is rejected even if the pair stops early. */
+export function loadItems({ reader, writer }: Pair<JsonArrayNode>, budget: Budget): void {
+  budget.spend(reader.first.length + writer.first.length)
+  for (const item of [...reader.first, ...writer.first]) item()
+  if (reader.first.length === writer.first.length) return
+  const model = contentModel(reader.first.length < writer.first.length ? reader : writer)
+  if (typeof model === 'function') model()
+}
+
 export function* arrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   if (reader.all !== null) {
@@ -38,7 +47,7 @@ export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   yield* dependencies(pair, budget)
   yield* undeclared(pair, 'Properties')
-  for (const name of new Set([...writer.properties.keys(), ...reader.properties.keys()])) {
+  for (const name of propertyNames(pair)) {
     const token = tokenOf(name, budget)
     const property: Member = { code: 'PROPERTY', label: `property '${quoted(name)}'`, path: `/properties/${token}` }
     const [read, written] = [reader.properties.get(name), writer.properties.get(name)]
@@ -57,6 +66,12 @@ export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
         yield finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', property.path, requires, 'does not declare it')
     }
   }
+}
+
+/** Yields names on demand, so that a pair that stops at its first finding does no work for the remaining names. */
+function* propertyNames({ reader, writer }: Pair<JsonObjectNode>): Generator<string> {
+  yield* writer.properties.keys()
+  for (const name of reader.properties.keys()) if (!writer.properties.has(name)) yield name
 }
 
 /** A member that only the writer declares must fit the reader's content model. */
@@ -134,5 +149,5 @@ function presenceOf({ required, withDefault }: JsonObjectNode, name: string): st
 /** Escapes a name for a JSON pointer, and charges the steps for its member. */
 function tokenOf(name: string, budget: Budget): string {
   budget.spend(MEMBER_STEPS + name.length / 4)
-  return name.replaceAll('~', '~0').replaceAll('/', '~1')
+  return /[~/]/.test(name) ? name.replaceAll('~', '~0').replaceAll('/', '~1') : name
 }

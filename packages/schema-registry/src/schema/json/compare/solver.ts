@@ -5,6 +5,10 @@ import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import { Budget } from './budget.ts'
 
+const QUERY_STEPS = 2
+/** The cost of running the rule of a pair again. The pair limit bounds the first runs. */
+const RERUN_STEPS = 25
+
 /** Asks whether a pair is compatible. If `path` is set, the findings of the pair are reported below that path. */
 interface Query extends Pair<JsonNode> {
   readonly path?: string
@@ -17,6 +21,8 @@ type RuleOf = (pair: Pair<JsonNode>, budget: Budget) => Rule
 
 interface Outcome {
   readonly findings: Finding[]
+  /** The findings are not reported, so the rule stops at the first one. */
+  readonly isVerdictOnly: boolean
   /** `assumed`: still running, and a recursive query relied on it. `stale`: it may rely on a wrong assumption. */
   state: 'running' | 'assumed' | 'done' | 'stale'
 }
@@ -44,10 +50,10 @@ export class Solver {
   }
 
   solve(root: Pair<JsonNode>): readonly Finding[] {
-    let latest = this.#start(root)
+    let latest = this.#start({ ...root, path: '' })
     for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
       this.#budget.spend(1)
-      const next = frame.rule.next(latest.length === 0)
+      const next = roomOf(frame.outcome) === 0 ? frame.rule.return() : frame.rule.next(latest.length === 0)
       if (next.done === true) latest = this.#finish(frame)
       else if ('reader' in next.value) latest = this.#start(next.value)
       else if (!this.#ignoredCodes.has(next.value.rule)) this.#report([next.value], '')
@@ -57,12 +63,16 @@ export class Solver {
 
   /** Returns the findings of a finished pair. For a new pair it pushes a frame, and `#finish` returns the findings. */
   #start(query: Query): readonly Finding[] {
-    this.#budget.countPair()
+    this.#budget.spend(QUERY_STEPS)
+    const isVerdictOnly = query.path === undefined || this.#stack.at(-1)?.outcome.isVerdictOnly === true
     const byWriter = this.#byReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
     const known = byWriter.get(query.writer)
-    if (known?.state === 'done') return this.#report(known.findings, query.path)
-    if (known === undefined || known.state === 'stale') {
-      const outcome: Outcome = { findings: [], state: 'running' }
+    if (known?.state === 'done' && (isVerdictOnly || hasAllFindings(known)))
+      return this.#report(known.findings, query.path)
+    if (known?.state !== 'running' && known?.state !== 'assumed') {
+      if (known === undefined) this.#budget.countPair()
+      else this.#budget.spend(RERUN_STEPS)
+      const outcome: Outcome = { findings: [], isVerdictOnly, state: 'running' }
       this.#byReader.set(query.reader, byWriter.set(query.writer, outcome))
       this.#stack.push({
         query,
@@ -86,14 +96,23 @@ export class Solver {
 
   /** Returns `findings`, after adding them to the current pair if `path` is set. */
   #report(findings: readonly Finding[], path: string | undefined): readonly Finding[] {
-    const target = this.#stack.at(-1)?.outcome.findings
+    const target = this.#stack.at(-1)?.outcome
     if (target === undefined || path === undefined) return findings
-    for (const each of findings.slice(0, FINDINGS_MAX - target.length)) {
+    for (const each of findings.slice(0, roomOf(target))) {
       this.#budget.spend(5)
-      target.push({ rule: each.rule, path: path + each.path, describe: each.describe })
+      target.findings.push({ rule: each.rule, path: path + each.path, describe: each.describe })
     }
     return findings
   }
+}
+
+/** How many more findings the pair needs before its rule can stop. */
+function roomOf({ findings, isVerdictOnly }: Outcome): number {
+  return (isVerdictOnly ? 1 : FINDINGS_MAX) - findings.length
+}
+
+function hasAllFindings({ findings, isVerdictOnly }: Outcome): boolean {
+  return !isVerdictOnly || findings.length === 0
 }
 
 /** The description reads "the new schema `inReader`, but the old schema `inWriter`". */

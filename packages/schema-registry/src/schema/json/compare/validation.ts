@@ -8,6 +8,8 @@ import { codeOf, finding, type Rule } from './solver.ts'
 
 const QUOTED_CHARS_MAX = 200
 
+type Values = Extract<JsonNode, { kind: 'values' }>
+
 /** Takes two different values of a keyword. Returns the suffix of the error code, or null for a compatible change. */
 type Change = (reader: Json, writer: Json) => string | null
 
@@ -49,7 +51,7 @@ export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keyword
   for (const { keyword, code, change } of ASSERTIONS[reader.kind]) {
     const read = reader.keywords[keyword] ?? false
     const written = writer.keywords[keyword] ?? false
-    if (read === false) continue
+    if (read === false || (typeof read !== 'string' && read === written)) continue
     const isAdded = written === false
     const readText = textOf(read, budget)
     const writtenText = isAdded ? 'none' : textOf(written, budget)
@@ -66,13 +68,22 @@ export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keyword
 }
 
 /** `enum` and `const`: the reader must list every value of the writer. */
-export function* values({ reader, writer }: Pair<Extract<JsonNode, { kind: 'values' }>>, budget: Budget): Rule {
-  const read = new Set(reader.values.map(value => textOf(value, budget)))
-  const written = new Set(writer.values.map(value => textOf(value, budget)))
-  const lost = [...written].filter(text => !read.has(text))
+export function* values({ reader, writer }: Pair<Values>, budget: Budget): Rule {
+  const [read, written] = [textsOf(reader, budget), textsOf(writer, budget)]
+  const lost: string[] = []
+  for (const text of written) {
+    budget.spend(2 + text.length / 16)
+    if (!read.has(text)) lost.push(text)
+  }
   if (lost.length === 0) return
   const rule = written.size - lost.length === read.size ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED'
   yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${quoted(lost.join(', '))}`)
+}
+
+function textsOf(node: Values, budget: Budget): ReadonlySet<string> {
+  const texts = budget.valueTexts.get(node) ?? new Set(node.values.map(value => textOf(value, budget)))
+  budget.valueTexts.set(node, texts)
+  return texts
 }
 
 /** A text that is equal for equal values. Scalars take a faster path and cost fewer steps. */

@@ -1,0 +1,38 @@
+// Estimates the worst-case cost of a match from the compiled RE2 program.
+import type { RE2JS } from 're2js'
+
+/** The compiled program, for which re2js declares no type. An instruction with `runes` consumes one character. */
+interface Program {
+  readonly start: number
+  readonly inst: readonly { op: number; out: number; arg: number; runes: ArrayLike<number> }[]
+}
+
+/** RE2's ALT and ALT_MATCH instructions, which continue at both `out` and `arg`. */
+const BRANCH_OPS = new Set([1, 2])
+/** RE2 also initializes state for the instructions that it does not run. */
+const SETUP_STEPS = 1 / 16
+
+/**
+ * Returns the steps of a match as a function of the text's length. RE2 runs each instruction at most once per
+ * position, and a short text reaches only the first instructions of a repetition such as `[a-z]{1,255}`.
+ */
+export function matchCostOf(pattern: RE2JS): (length: number) => number {
+  const { start, inst } = pattern.re2().prog as Program
+  const reached = new Set<number>()
+  const reachedByLength: number[] = []
+  let pending = [start]
+  while (pending.length > 0) {
+    const afterCharacter: number[] = []
+    for (const index of pending) {
+      const instruction = inst[index]
+      if (instruction === undefined || reached.has(index)) continue
+      reached.add(index)
+      if (instruction.runes.length > 0) afterCharacter.push(instruction.out)
+      else pending.push(instruction.out)
+      if (BRANCH_OPS.has(instruction.op)) pending.push(instruction.arg)
+    }
+    reachedByLength.push(reached.size)
+    pending = afterCharacter
+  }
+  return length => (length + 1) * ((reachedByLength[length] ?? inst.length) + SETUP_STEPS * inst.length)
+}
