@@ -108,7 +108,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/backup/src/network': 'Backs up a whole cluster over the network',
   'packages/backup/src/restore': 'Restores a network backup or a cut as a new cluster',
   'packages/cli/src/backup': 'The options and output of backup and restore',
-  'packages/cli/src/commands': 'One file for each command',
+  'packages/cli/src/commands': 'The commands, by subject',
   'packages/cli/src/definitions': 'Arguments and help of each command; small, because every start loads them',
   'packages/cli/src/dump': 'Prints segment files',
   'packages/cli/src/local-cluster': 'Several brokers on one machine: their settings and processes',

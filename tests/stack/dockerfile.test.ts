@@ -81,7 +81,7 @@ describe('the build context', () => {
   })
 
   test('holds every package that the command line needs', () => {
-    const names = fs.readdirSync(inRepository('packages')).filter(name => name !== 'testkit')
+    const names = fs.readdirSync(inRepository('packages')).filter(name => name !== 'testkit' && name !== 'README.md')
     for (const name of names) expect(files).toContain(`packages/${name}/package.json`)
   })
 })

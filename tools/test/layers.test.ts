@@ -86,7 +86,7 @@ describe('arrows inside the broker', () => {
   ])('%s cannot import local replicas', file => {
     for (const target of [
       '../../replica/replica.ts',
-      '../../partition-access/local-reader.ts',
+      '../../partition-access/local-access.ts',
       '@streambus/storage-log'
     ]) {
       const found = violations(`packages/broker/src/${file}`, `import type { X } from '${target}'`)

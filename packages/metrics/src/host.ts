@@ -79,7 +79,7 @@ export function readControlGroup(read: ReadFile): ControlGroup {
     memoryBytesMax: smallest(memoryLimits),
     cores: smallest(coreLimits),
     // Uses the innermost visible cgroup, because in a container the process's own path often does not exist.
-    throttledSeconds: cpu.map(directory => throttledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
+    throttledSeconds: cpu.map(directory => readThrottledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
   }
 }
 
@@ -118,7 +118,7 @@ function coreLimit(read: ReadFile, directory: string, isV2: boolean): number | n
   return Number.isFinite(cores) && cores > 0 ? cores : null
 }
 
-function throttledSeconds(read: ReadFile, directory: string, isV2: boolean): number | null {
+function readThrottledSeconds(read: ReadFile, directory: string, isV2: boolean): number | null {
   const text = read(`${directory}/cpu.stat`) ?? ''
   const found = isV2 ? /^throttled_usec (\d+)$/m.exec(text) : /^throttled_time (\d+)$/m.exec(text)
   return found === null ? null : Number(found[1]) / (isV2 ? 1e6 : 1e9)

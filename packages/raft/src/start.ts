@@ -159,7 +159,7 @@ async function discoverInitialVoters(
       }
     })
   )
-  if (others.some(({ isNew }) => !isNew)) return null
+  if (others.some(peer => !peer.isNew)) return null
   return [self, ...others.map(({ id, address }) => ({ id, address }))]
 }
 

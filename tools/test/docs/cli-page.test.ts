@@ -12,11 +12,13 @@ test('docs/CLI.md is what the commands say of themselves: npm run docs:cli', asy
   expect(text === (await cliPage(help)), `${CLI_PAGE} is stale: npm run docs:cli`).toBe(true)
 })
 
-test('every command with a file of its own has a part', async () => {
+test('every implemented command has a section', async () => {
   const page = await cliPage(help)
-  const folder = path.join(import.meta.dirname, '../../../packages/cli/src/commands')
-  const files = fs.readdirSync(folder).map(file => path.parse(file).name)
-  const named = [...page.matchAll(/^## streambus (.+)$/gm)].map(([, command = '']) => command.replaceAll(' ', '-'))
-  // complete is what the scripts of completion call.
-  expect(named.sort()).toEqual(files.filter(name => name !== 'complete').sort())
+  const folder = path.join(import.meta.dirname, '../../../packages/cli/src/definitions')
+  const definitions = fs.readdirSync(folder).map(file => fs.readFileSync(path.join(folder, file), 'utf8'))
+  const actions = definitions.join().matchAll(/import\('\.\.\/commands\/[\w-]+\.ts'\)\)\.(\w+)/g)
+  const implemented = Array.from(actions, ([, name = '']) => name.toLowerCase().replace(/command$/, ''))
+  const named = Array.from(page.matchAll(/^## streambus (.+)$/gm), ([, command = '']) => command.replaceAll(/[ -]/g, ''))
+  // `complete` is hidden: only the completion scripts call it.
+  expect(named.sort()).toEqual(implemented.filter(name => name !== 'complete').sort())
 })

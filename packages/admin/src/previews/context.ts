@@ -2,7 +2,7 @@
 import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'
-import { RuleSet } from '../acl/rule-set.ts'
+import type { RuleSet } from '../acl/rule-set.ts'
 import { ChangeRejected, type QuotaEntity } from '../changes/changes.ts'
 import type { Candidate } from '../cluster/replica-plan.ts'
 import type { ConfigChange } from '../requests/configs.ts'

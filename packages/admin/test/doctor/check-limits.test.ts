@@ -4,7 +4,7 @@ import { admin, DEAD_ADMIN, gathered } from './facts.ts'
 
 const GIB = 2 ** 30
 
-function check(check: string, text: string) {
+function findingsOf(check: string, text: string) {
   return checkLimits(gathered({ admin: admin(text) })).filter(finding => finding.check === check)
 }
 
@@ -25,12 +25,12 @@ describe('limits', () => {
     [8_000, 'warning'],
     [9_500, 'failed']
   ])('%d of 10,000 descriptors are %s', (open, state) => {
-    expect(check('descriptors', `process_open_fds ${open}\nprocess_max_fds 10000`)).toMatchObject([{ state }])
+    expect(findingsOf('descriptors', `process_open_fds ${open}\nprocess_max_fds 10000`)).toMatchObject([{ state }])
   })
 
   it('a descriptor limit that is low, or too low for the segments, is a warning', () => {
     const of = (max: number, segments: number) =>
-      check('descriptors', `process_open_fds 9\nprocess_max_fds ${max}\nstreambus_segments ${segments}`)
+      findingsOf('descriptors', `process_open_fds 9\nprocess_max_fds ${max}\nstreambus_segments ${segments}`)
     expect(of(1024, 10).map(({ found }) => found)).toEqual([
       expect.any(String),
       expect.stringContaining('4,096 or more')
@@ -48,18 +48,18 @@ describe('limits', () => {
     [100, 'failed']
   ])('%d of 100 connections are %s', (active, state) => {
     const text = `streambus_connections_active{listener="L"} ${active}\nstreambus_connections_limit{listener="L"} 100`
-    expect(check('connections', text)).toMatchObject([{ state, found: expect.stringMatching(/^L: /) }])
+    expect(findingsOf('connections', text)).toMatchObject([{ state, found: expect.stringMatching(/^L: /) }])
   })
 
   it('a connection limit below the configured one, and rejected connections, are warnings', () => {
     const limit = 'streambus_connections_limit{listener="L"} 100\n'
-    expect(check('connections', `${limit}streambus_config_value{key="max.connections"} 100`)).toHaveLength(1)
-    expect(check('connections', `${limit}streambus_config_value{key="max.connections"} 200`)).toMatchObject([
+    expect(findingsOf('connections', `${limit}streambus_config_value{key="max.connections"} 100`)).toHaveLength(1)
+    expect(findingsOf('connections', `${limit}streambus_config_value{key="max.connections"} 200`)).toMatchObject([
       { state: 'ok' },
       { state: 'warning', found: expect.stringContaining('100 of max.connections=200') }
     ])
     const rejected = 'streambus_connections_rejected_total{listener="L",reason="per_ip"} 3'
-    expect(check('connections', limit + rejected)).toMatchObject([
+    expect(findingsOf('connections', limit + rejected)).toMatchObject([
       { state: 'ok' },
       { state: 'warning', found: expect.stringContaining('(per_ip)') }
     ])
@@ -71,22 +71,22 @@ describe('limits', () => {
     [0.95, 'failed']
   ])('a memory usage of %d is %s', (share, state) => {
     const text = `process_resident_memory_bytes ${share * GIB}\nstreambus_memory_limit_bytes ${GIB}`
-    expect(check('memory', text)).toMatchObject([{ state }])
+    expect(findingsOf('memory', text)).toMatchObject([{ state }])
   })
 
   it('a heap and buffers that do not fit the memory are a warning', () => {
     const text = `process_resident_memory_bytes ${GIB}
 streambus_memory_limit_bytes ${4 * GIB}
 streambus_config_value{key="output.bytes.max"} ${GIB}`
-    expect(check('memory', `${text}\nnodejs_heap_limit_bytes ${3 * GIB}`)).toHaveLength(1)
-    expect(check('memory', `${text}\nnodejs_heap_limit_bytes ${3 * GIB + 1}`)).toMatchObject([
+    expect(findingsOf('memory', `${text}\nnodejs_heap_limit_bytes ${3 * GIB}`)).toHaveLength(1)
+    expect(findingsOf('memory', `${text}\nnodejs_heap_limit_bytes ${3 * GIB + 1}`)).toMatchObject([
       { state: 'ok' },
       { state: 'warning' }
     ])
   })
 
   it.each(['0', 'NaN', '+Inf'])('a limit of %s counts as no limit', limit => {
-    expect(check('memory', `process_resident_memory_bytes 5\nstreambus_memory_limit_bytes ${limit}`)).toMatchObject([
+    expect(findingsOf('memory', `process_resident_memory_bytes 5\nstreambus_memory_limit_bytes ${limit}`)).toMatchObject([
       { state: 'skipped' }
     ])
   })
@@ -96,6 +96,6 @@ streambus_config_value{key="output.bytes.max"} ${GIB}`
     [80, 'warning'],
     [95, 'failed']
   ])('a heap usage of %d %% is %s', (used, state) => {
-    expect(check('heap', `nodejs_heap_size_used_bytes ${used}\nnodejs_heap_limit_bytes 100`)).toMatchObject([{ state }])
+    expect(findingsOf('heap', `nodejs_heap_size_used_bytes ${used}\nnodejs_heap_limit_bytes 100`)).toMatchObject([{ state }])
   })
 })

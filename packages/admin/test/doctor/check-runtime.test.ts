@@ -5,7 +5,7 @@ import { admin, DEAD_ADMIN, gathered } from './facts.ts'
 const BEFORE =
   'nodejs_eventloop_time_seconds_total{state="active"} 10\nnodejs_eventloop_time_seconds_total{state="idle"} 90'
 
-function check(busy: number, { gc = 0, delay = 0.001 } = {}) {
+function findingsOf(busy: number, { gc = 0, delay = 0.001 } = {}) {
   const after = `nodejs_eventloop_time_seconds_total{state="active"} ${10 + busy}
 nodejs_eventloop_time_seconds_total{state="idle"} ${91 - busy}
 nodejs_gc_duration_seconds_sum{kind="minor"} ${gc}
@@ -16,11 +16,11 @@ nodejs_eventloop_delay_seconds_bucket{le="+Inf"} 100`
 
 describe('event loop and garbage collector', () => {
   it('are checked between two scrapes, and are at worst a warning', () => {
-    expect(check(0.1)).toEqual(['ok', 'ok', 'ok'])
-    expect(check(0.85)).toEqual(['warning', 'ok', 'ok'])
-    expect(check(1, { delay: 5, gc: 1 })).toEqual(['warning', 'warning', 'warning'])
-    expect(check(0.1, { delay: 0.2 })).toEqual(['ok', 'warning', 'ok'])
-    expect(check(0.1, { gc: 0.2 })).toEqual(['ok', 'ok', 'warning'])
+    expect(findingsOf(0.1)).toEqual(['ok', 'ok', 'ok'])
+    expect(findingsOf(0.85)).toEqual(['warning', 'ok', 'ok'])
+    expect(findingsOf(1, { delay: 5, gc: 1 })).toEqual(['warning', 'warning', 'warning'])
+    expect(findingsOf(0.1, { delay: 0.2 })).toEqual(['ok', 'warning', 'ok'])
+    expect(findingsOf(0.1, { gc: 0.2 })).toEqual(['ok', 'ok', 'warning'])
   })
 
   it('report CPU throttling by the cgroup as a warning', () => {

@@ -164,17 +164,17 @@ function batches<T extends Item>(items: readonly T[], itemsMax = ITEMS_PER_REQUE
 const SIGNS = { create: '+', update: '~', delete: '-' } as const
 
 /** Names come from users and clusters; the caller escapes control characters. */
-export function changeLines(change: Change): string[] {
+export function changeLines(planned: Change): string[] {
   return [
-    `${SIGNS[change.action]} ${titleOf(change)}`,
-    ...change.details.map(detail => `    ${detail}`),
-    ...change.warnings.map(warning => `    warning: ${warning}`)
+    `${SIGNS[planned.action]} ${titleOf(planned)}`,
+    ...planned.details.map(detail => `    ${detail}`),
+    ...planned.warnings.map(warning => `    warning: ${warning}`)
   ]
 }
 
 /** Counts the changes by action, such as `2 to create, 1 to update, 0 to delete`. */
 export function summaryOf(changes: readonly Change[]): string {
   return Object.keys(SIGNS)
-    .map(action => `${changes.filter(change => change.action === action).length} to ${action}`)
+    .map(action => `${changes.filter(planned => planned.action === action).length} to ${action}`)
     .join(', ')
 }

@@ -4,7 +4,7 @@ import { replaceWhole, syncedFile } from '@streambus/base'
 import type { ClusterManifest, SavedPartition } from '../manifest.ts'
 import { fileNameOf } from './copier.ts'
 import { type CutOptions, copyCut } from './cut.ts'
-import { PartitionCopy } from './partition-copy.ts'
+import type { PartitionCopy } from './partition-copy.ts'
 
 export const METADATA_FILE = 'metadata.msgpack'
 const PARTITIONS = 'partitions'

@@ -1,5 +1,5 @@
 // What a restore needs from its source: a cluster backup in a directory, or a cut in an object store.
-import { CorruptBackupError } from '../errors.ts'
+import type { CorruptBackupError } from '../errors.ts'
 import type { OnBytes, RestorePlan } from '../host.ts'
 import type { SavedPartition } from '../manifest.ts'
 

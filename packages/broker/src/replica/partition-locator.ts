@@ -3,7 +3,7 @@
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { interruptedMove, markerPath, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
+import { interruptedMove, markerPath, readTopicId, setAsideDurably } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {

@@ -94,7 +94,7 @@ export class Replica extends ReplicaState {
   #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /** The next `applyRetention` follows a change of the remote log. If it rolled, each upload would cause another one. */
+  /** The next `applyRetention` follows a change of the remote log. If it rolled, each upload would cause another. */
   #isRollPostponed = false
   /** Cached record counts for consumer lag; null until the first count. */
   #counts: RecordCounts | null = null

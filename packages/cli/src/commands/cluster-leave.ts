@@ -5,7 +5,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
-import { confirm, confirmChange } from '../prompt.ts'
+import { confirmChange } from '../prompt.ts'
 import { parseInteger } from '../usage-error.ts'
 
 export interface LeaveOptions {

@@ -106,11 +106,11 @@ export async function schemaCompatibility(call: Call<CompatibilityOptions>): Pro
   // An unset shell variable must not change the default of all subjects.
   if (subject === '') throw new UsageError("the subject is empty; leave it out for the registry's default")
   const registry = await SchemaRegistry.of(call)
-  const path = registryPath('config', subject ?? '')
-  if (options.set !== undefined) await registry.request(path, { compatibility: options.set.toUpperCase() }, 'PUT')
-  if (options.reset) await registry.request(path, undefined, 'DELETE')
+  const route = registryPath('config', subject ?? '')
+  if (options.set !== undefined) await registry.request(route, { compatibility: options.set.toUpperCase() }, 'PUT')
+  if (options.reset) await registry.request(route, undefined, 'DELETE')
   const { compatibilityLevel: level } = await registry.request<{ compatibilityLevel: string }>(
-    `${path}?defaultToGlobal=true`
+    `${route}?defaultToGlobal=true`
   )
   return printResult(call, { subject, level }, level)
 }
@@ -122,8 +122,8 @@ export async function schemaDelete(call: Call<AdminOption & { readonly number?: 
   if (subject === '') throw new UsageError('the subject is empty')
   const registry = await SchemaRegistry.of(call)
   const version = options.number === undefined ? '' : `/versions/${options.number}`
-  const path = `/subjects/${encodeURIComponent(subject)}${version}`
-  const versions = [await registry.request<number | number[]>(path, undefined, 'DELETE')].flat()
+  const route = `/subjects/${encodeURIComponent(subject)}${version}`
+  const versions = [await registry.request<number | number[]>(route, undefined, 'DELETE')].flat()
   const text = `deleted ${versions.length === 1 ? 'version' : 'versions'} ${versions.join(', ')} of ${subject}`
   return printResult(call, { subject, versions }, text)
 }

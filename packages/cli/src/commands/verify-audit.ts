@@ -7,7 +7,7 @@ import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
-export async function verifyAuditLog({ io, args, options }: Call): Promise<number> {
+export async function verifyAuditCommand({ io, args, options }: Call): Promise<number> {
   const [path = ''] = args
   if (!existsSync(path)) throw new UsageError(`${path} does not exist`)
   const report = verifyAudit(filesOf(path))

@@ -13,7 +13,7 @@ export function defineApply(definition: Definition): void {
     .description('write the topics, configs, users, ACLs, quotas and schemas of a cluster as YAML (default: to stdout)')
     .option(...REGISTRY_OPTION)
     .option('--allow-partial', 'write the export even if some resources cannot be read')
-    .action(lazy(definition, async () => (await import('../commands/export.ts')).exportResources))
+    .action(lazy(definition, async () => (await import('../commands/export.ts')).exportCommand))
     .addHelpText(
       'after',
       `${examples([

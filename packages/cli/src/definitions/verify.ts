@@ -58,7 +58,7 @@ export function defineVerifyAudit(definition: Definition): void {
   definition.program
     .command('verify-audit <file>')
     .description("verify the audit log's hash chain; exit code 4 if the log was tampered with")
-    .action(lazy(definition, async () => (await import('../commands/verify-audit.ts')).verifyAuditLog))
+    .action(lazy(definition, async () => (await import('../commands/verify-audit.ts')).verifyAuditCommand))
     .addHelpText(
       'after',
       `${examples([['streambus verify-audit /var/log/streambus/audit.log', 'includes the rotated files audit.log.1, .2, …']])}

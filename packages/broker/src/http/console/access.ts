@@ -1,6 +1,7 @@
 // Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
+import type {
+  Authorizer} from '@streambus/admin/acl';
 import {
-  Authorizer,
   CLUSTER_NAME,
   lower,
   OPERATION_CODES,

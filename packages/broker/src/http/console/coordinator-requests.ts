@@ -105,7 +105,7 @@ type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
 export async function abortTransaction(running: Parts | null, target: AbortTarget): Promise<string | null> {
   if (running === null) return NOT_RUNNING
   if (target.kind === 'known' && running.coordinators.transactions.topic.partitionCount === 0) return ENDED
-  const { outcome, wasUncertain } = await send(running, target)
+  const { outcome, wasUncertain } = await sendAbort(running, target)
   if (outcome === true) return null
   if (outcome instanceof DataAccessError) {
     const result = wasUncertain ? 'The abort is not confirmed and may have taken effect' : 'The abort failed'
@@ -114,7 +114,7 @@ export async function abortTransaction(running: Parts | null, target: AbortTarge
   return wasUncertain ? 'The transaction ended during a failover, either by this abort or by its producer.' : ENDED
 }
 
-function send({ data, coordinators, controller }: Parts, target: AbortTarget): Promise<Routed<boolean>> {
+function sendAbort({ data, coordinators, controller }: Parts, target: AbortTarget): Promise<Routed<boolean>> {
   const { producerId, producerEpoch } = target
   if (target.kind === 'known') {
     const locate = coordinatorOf(coordinators.transactions.topic, target.id)

@@ -173,7 +173,7 @@ function createHandlers(context: HandlerOptions, running: Running): HandlerRegis
     nearest: nearestReplica(image.brokers, nodeId),
     settled: () => peers.leadersSettled(),
     isUpToDate: () => peers.isUpToDate(),
-    followers: (request, context) => peers.replication?.serveFetch(request, context, context.session.brokerId) ?? null,
+    followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
     reader: running.data.reader,

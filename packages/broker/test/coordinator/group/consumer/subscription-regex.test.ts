@@ -64,7 +64,7 @@ describe('matching', () => {
 describe('rejected', () => {
   test('invalid RE2 syntax, with the reason', () => {
     expect(errorMessageOf('orders-(')).toBe(
-      'cannot compile the subscription pattern `orders-(`: ' + 'error parsing regexp: missing closing ): `orders-(`'
+      'cannot compile the subscription pattern `orders-(`: error parsing regexp: missing closing ): `orders-(`'
     )
     expect(errorMessageOf('(?=a)b')).toContain('unsupported Perl syntax: `(?=`')
     expect(errorMessageOf('(a)\\1')).toContain('invalid escape sequence: `\\1`')
