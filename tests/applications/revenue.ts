@@ -10,9 +10,14 @@ export interface Subtotal {
 
 const SALES_PER_WRITE = 10
 
-export async function runRevenue(consumer: Consumer, database: Map<number, Subtotal>, hasBug: boolean): Promise<void> {
+export async function runRevenue(
+  consumer: Consumer,
+  database: Map<number, Subtotal>,
+  hasBug: boolean,
+  signal: AbortSignal
+): Promise<void> {
   const unsaved = new Map<number, Subtotal>()
-  await consume(consumer, 'sales', {
+  await consume(consumer, 'sales', signal, {
     autoCommit: false,
     async eachMessage({ topic, partition, message }) {
       const saved = database.get(partition) ?? { sum: 0, nextOffset: 0 }

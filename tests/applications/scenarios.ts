@@ -28,9 +28,11 @@ function clientOf({ bootstrap }: Brokers): Kafka {
   return new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING, retry })
 }
 
-function consumerOf(brokers: Brokers, { defer }: ChaosRun, groupId: string): Consumer {
+function consumerOf(brokers: Brokers, { defer, signal }: ChaosRun, groupId: string): Consumer {
   const timeouts = { heartbeatInterval: 10, maxWaitTimeInMs: 50, sessionTimeout: 1_000, rebalanceTimeout: 1_000 }
-  const consumer = clientOf(brokers).consumer({ groupId, ...timeouts })
+  // A consumer that crashes while it disconnects would restart forever, and keep the process alive.
+  const retry = { retries: 5, restartOnFailure: async () => !signal.aborted }
+  const consumer = clientOf(brokers).consumer({ groupId, retry, ...timeouts })
   defer(() => consumer.disconnect())
   return consumer
 }
@@ -42,7 +44,7 @@ export const SCENARIOS = {
     const shipped = new Set<string>()
     const ship = async (order: string): Promise<void> => void shipped.add(await sleep(3, order))
     const consumer = consumerOf(brokers, run, 'shipping')
-    await runShipping(consumer, ship, hasBug)
+    await runShipping(consumer, ship, hasBug, run.signal)
     await brokers.waitForLag('shipping', { topics: ['orders'], ...WAIT })
     // Gives an application that commits early the time to finish its batch.
     for (let before = -1; shipped.size > before && shipped.size < IDS.length; await sleep(500)) before = shipped.size
@@ -60,7 +62,7 @@ export const SCENARIOS = {
 
   async 'state kept across a rebalance'(brokers, run, hasBug) {
     const database = new Map<number, Subtotal>()
-    await runRevenue(consumerOf(brokers, run, 'revenue'), database, hasBug)
+    await runRevenue(consumerOf(brokers, run, 'revenue'), database, hasBug, run.signal)
     for (let sale = 0; sale < 40; sale++) {
       await brokers.produce('sales', { value: '5', partition: sale % 2 })
       await sleep(5)

@@ -6,9 +6,10 @@ import { consume } from './startup.ts'
 export async function runShipping(
   consumer: Consumer,
   ship: (order: string) => Promise<void>,
-  hasBug: boolean
+  hasBug: boolean,
+  signal: AbortSignal
 ): Promise<void> {
-  await consume(consumer, 'orders', {
+  await consume(consumer, 'orders', signal, {
     autoCommit: false,
     async eachBatch({ batch, heartbeat }) {
       const { topic, partition } = batch

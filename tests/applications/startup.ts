@@ -13,10 +13,15 @@ export async function withRetries(step: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Consumes the topic from the beginning, and restarts the consumer where KafkaJS does not. */
-export async function consume(consumer: Consumer, topic: string, config: ConsumerRunConfig): Promise<void> {
+/** Consumes the topic from the beginning, and until `signal` is aborted restarts the consumer where KafkaJS does not. */
+export async function consume(
+  consumer: Consumer,
+  topic: string,
+  signal: AbortSignal,
+  config: ConsumerRunConfig
+): Promise<void> {
   consumer.on(consumer.events.CRASH, ({ payload }) => {
-    if (!payload.restart) void consumer.run(config)
+    if (!payload.restart && !signal.aborted) void consumer.run(config)
   })
   await withRetries(() => consumer.connect())
   await withRetries(() => consumer.subscribe({ topic, fromBeginning: true }))
