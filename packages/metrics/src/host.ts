@@ -79,7 +79,8 @@ export function readControlGroup(read: ReadFile): ControlGroup {
     memoryBytesMax: smallest(memoryLimits),
     cores: smallest(coreLimits),
     // Uses the innermost visible cgroup, because in a container the process's own path often does not exist.
-    throttledSeconds: cpu.map(directory => readThrottledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
+    throttledSeconds:
+      cpu.map(directory => readThrottledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
   }
 }
 

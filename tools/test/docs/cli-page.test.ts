@@ -18,7 +18,9 @@ test('every implemented command has a section', async () => {
   const definitions = fs.readdirSync(folder).map(file => fs.readFileSync(path.join(folder, file), 'utf8'))
   const actions = definitions.join().matchAll(/import\('\.\.\/commands\/[\w-]+\.ts'\)\)\.(\w+)/g)
   const implemented = Array.from(actions, ([, name = '']) => name.toLowerCase().replace(/command$/, ''))
-  const named = Array.from(page.matchAll(/^## streambus (.+)$/gm), ([, command = '']) => command.replaceAll(/[ -]/g, ''))
+  const named = Array.from(page.matchAll(/^## streambus (.+)$/gm), ([, command = '']) =>
+    command.replaceAll(/[ -]/g, '')
+  )
   // `complete` is hidden: only the completion scripts call it.
   expect(named.sort()).toEqual(implemented.filter(name => name !== 'complete').sort())
 })

@@ -1,6 +1,6 @@
 // Abstracts how an admin request reaches a cluster: over the network, or inside the process of a broker.
 import { type ApiSchema, exportMetadataApi, type Input } from '@streambus/protocol'
-import type { Connection } from '@streambus/wire-client';
+import type { Connection } from '@streambus/wire-client'
 import { type ClusterClient } from '@streambus/wire-client'
 
 export interface Sender {

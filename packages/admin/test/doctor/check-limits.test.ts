@@ -86,9 +86,9 @@ streambus_config_value{key="output.bytes.max"} ${GIB}`
   })
 
   it.each(['0', 'NaN', '+Inf'])('a limit of %s counts as no limit', limit => {
-    expect(findingsOf('memory', `process_resident_memory_bytes 5\nstreambus_memory_limit_bytes ${limit}`)).toMatchObject([
-      { state: 'skipped' }
-    ])
+    expect(
+      findingsOf('memory', `process_resident_memory_bytes 5\nstreambus_memory_limit_bytes ${limit}`)
+    ).toMatchObject([{ state: 'skipped' }])
   })
 
   it.each([
@@ -96,6 +96,8 @@ streambus_config_value{key="output.bytes.max"} ${GIB}`
     [80, 'warning'],
     [95, 'failed']
   ])('a heap usage of %d %% is %s', (used, state) => {
-    expect(findingsOf('heap', `nodejs_heap_size_used_bytes ${used}\nnodejs_heap_limit_bytes 100`)).toMatchObject([{ state }])
+    expect(findingsOf('heap', `nodejs_heap_size_used_bytes ${used}\nnodejs_heap_limit_bytes 100`)).toMatchObject([
+      { state }
+    ])
   })
 })

@@ -1,7 +1,7 @@
 // Downloads extents (byte ranges of one partition's batches in a pack object) in parallel and ahead of their use.
 // Adjacent extents share a request.
 import { crc32 } from 'node:zlib'
-import type { StoreError } from '@streambus/tiered-storage';
+import type { StoreError } from '@streambus/tiered-storage'
 import { type Extent, type ObjectStore, readExtent } from '@streambus/tiered-storage'
 import { asCorruption, forEachParallel } from './store-access.ts'
 

@@ -3,16 +3,8 @@
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
-import type {
-  StoreError
-} from '@streambus/tiered-storage';
-import {
-  type Cut,
-  decodeCut,
-  type Extent,
-  type ObjectStore,
-  type OpenStore
-} from '@streambus/tiered-storage'
+import type { StoreError } from '@streambus/tiered-storage'
+import { type Cut, decodeCut, type Extent, type ObjectStore, type OpenStore } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { CorruptBackupError } from '../errors.ts'
 import { nameOfLog, type ReadLog, type SavedCluster, type SavedLog } from '../restore/saved-cluster.ts'

@@ -23,7 +23,7 @@ import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@st
 import { TRANSACTIONS_TOPIC } from '../cut/protocol.ts'
 import { modeOf, restrictTree } from '../files.ts'
 import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
-import type { LogsCopy } from './copy-logs.ts';
+import type { LogsCopy } from './copy-logs.ts'
 import { type CopiedPartition } from './copy-logs.ts'
 import type { Change, MirroredBatch } from './partition-mirror.ts'
 

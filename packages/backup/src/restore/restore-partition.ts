@@ -1,7 +1,7 @@
 // Builds the replicas of one partition from its saved batches, and checks them on the way.
 import type { Clock, Disk } from '@streambus/base'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
-import type { Log } from '@streambus/storage-log';
+import type { Log } from '@streambus/storage-log'
 import { AppendError, fillerFor } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'
 import type { OnBytes } from '../host.ts'

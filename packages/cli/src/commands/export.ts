@@ -9,9 +9,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
 
-export async function exportCommand(
-  call: Call<TargetOptions & { readonly allowPartial?: boolean }>
-): Promise<number> {
+export async function exportCommand(call: Call<TargetOptions & { readonly allowPartial?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const [file = '-'] = args
   const { yaml, gaps, notes } = await withCluster(call, async cluster => exportCluster(await targetOf(call, cluster)))

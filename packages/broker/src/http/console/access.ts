@@ -1,6 +1,5 @@
 // Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
-import type {
-  Authorizer} from '@streambus/admin/acl';
+import type { Authorizer } from '@streambus/admin/acl'
 import {
   CLUSTER_NAME,
   lower,
