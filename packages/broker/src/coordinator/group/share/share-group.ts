@@ -156,5 +156,5 @@ export function memberTombstones(groupId: string, memberId: string): MembershipR
 }
 
 export function notConsumerGroup(groupId: string): CoordinatorError {
-  return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} exists with a type other than consumer`)
+  return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} is not a consumer group`)
 }

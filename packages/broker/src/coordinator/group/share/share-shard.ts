@@ -81,7 +81,7 @@ export class ShareShard {
     const group = this.find(groupId)
     if (group !== undefined) return group
     const isOtherType = this.#options.groups.get(groupId) !== undefined
-    const message = `group ${groupId} ${isOtherType ? 'exists with a type other than share' : 'does not exist'}`
+    const message = `group ${groupId} ${isOtherType ? 'is not a share group' : 'does not exist'}`
     throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
   }
 
