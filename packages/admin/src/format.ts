@@ -34,12 +34,12 @@ export function formatDuration(milliseconds: number): string {
     ['m', 60],
     ['s', 1]
   ] as const
-  const at = units.findIndex(([, size]) => seconds >= size)
-  if (at === -1) return seconds > 0 ? `${seconds.toFixed(1)}s` : '0s'
-  const [name, size] = units[at] as (typeof units)[number]
-  const next = units[at + 1]
-  const rest = next === undefined ? 0 : Math.floor((seconds % size) / next[1])
-  return `${Math.floor(seconds / size)}${name}${next === undefined || rest === 0 ? '' : ` ${rest}${next[0]}`}`
+  const unitIndex = units.findIndex(([, size]) => seconds >= size)
+  if (unitIndex === -1) return seconds > 0 ? `${seconds.toFixed(1)}s` : '0s'
+  const [name, size] = units[unitIndex] as (typeof units)[number]
+  const nextUnit = units[unitIndex + 1]
+  const remainder = nextUnit === undefined ? 0 : Math.floor((seconds % size) / nextUnit[1])
+  return `${Math.floor(seconds / size)}${name}${nextUnit === undefined || remainder === 0 ? '' : ` ${remainder}${nextUnit[0]}`}`
 }
 
 /** Formats epoch milliseconds as RFC 3339. Returns '-' for a negative value or one beyond the range of Date. */
@@ -49,20 +49,20 @@ export function formatTimestamp(timestampMs: number): string {
 
 // Control characters of a topic name or config value must not reach a terminal as commands.
 // oxlint-disable-next-line no-control-regex -- the pattern detects control characters
-const CONTROL = /[\u0000-\u001f\u007f-\u009f]/g
+const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f-\u009f]/g
 
 /** Escapes control characters, so that untrusted text is safe to print. */
 export function printable(text: string): string {
-  return text.replace(CONTROL, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
+  return text.replace(CONTROL_CHARACTERS, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
 
-const PLAIN = /^[\w@%+=:,./][\w@%+=:,./-]*$/
+const SAFE_SHELL_WORD = /^[\w@%+=:,./][\w@%+=:,./-]*$/
 
 /** Quotes text as one POSIX shell word. Text with control characters uses bash's `$'…'` syntax. */
 export function shellWord(text: string): string {
-  if (PLAIN.test(text)) return text
-  const quoted = printable(text)
-  if (quoted === text) return `'${text.replaceAll("'", "'\\''")}'`
+  if (SAFE_SHELL_WORD.test(text)) return text
+  const escapedText = printable(text)
+  if (escapedText === text) return `'${text.replaceAll("'", "'\\''")}'`
   return `$'${printable(text.replace(/[\\']/g, '\\$&'))}'`
 }
 

@@ -24,12 +24,12 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
   if (brokerConfig !== undefined) await planBrokerConfig(plan, brokerConfig, spec)
   const brokerSteps = plan.steps.splice(0)
   if (topics !== undefined) {
-    const current = await readTopics(target)
-    const listed = new Set(topics.map(({ name }) => name))
-    await planTopics(plan, topics, current)
+    const existingTopics = await readTopics(target)
+    const declaredNames = new Set(topics.map(({ name }) => name))
+    await planTopics(plan, topics, existingTopics)
     planTopicDeletions(
       plan,
-      [...current.values()].filter(({ name }) => !listed.has(name)),
+      [...existingTopics.values()].filter(({ name }) => !declaredNames.has(name)),
       file
     )
   }
@@ -49,7 +49,7 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
   return plan
 }
 
-/** The requests for users and ACLs have no validateOnly. */
+/** Checks the permission in advance, because the requests for users and ACLs have no `validateOnly` flag. */
 async function mayAlterCluster(target: Target): Promise<boolean> {
   const request = { includeClusterAuthorizedOperations: true, includeFencedBrokers: false }
   return isAuthorized((await target.send(describeClusterApi, request)).clusterAuthorizedOperations, 'ALTER')

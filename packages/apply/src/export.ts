@@ -76,10 +76,13 @@ export async function exportCluster(target: Target): Promise<Export> {
   return { yaml: toYaml(sections, comments), gaps, notes }
 }
 
-/** A list omits what the caller may not describe, but a request by name is denied. These names cover every ACL. */
+/**
+ * Names that reveal hidden resources: a random name, and each name in an ACL. A listing silently omits resources that
+ * the caller may not describe, but a request by name is denied.
+ */
 function probeNames(acls: readonly AclRule[], type: AclRule['resourceType']): string[] {
-  const ruled = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')
-  return [...new Set([randomUUID(), ...ruled.map(({ resourceName }) => resourceName)])]
+  const namedAcls = acls.filter(({ resourceType, resourceName }) => resourceType === type && resourceName !== '*')
+  return [...new Set([randomUUID(), ...namedAcls.map(({ resourceName }) => resourceName)])]
 }
 
 async function hasHiddenTopics(target: Target, acls: readonly AclRule[]): Promise<boolean> {

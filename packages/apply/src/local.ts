@@ -21,7 +21,7 @@ const DEFAULT_REPLICAS_MAX = 3
 /** The checks that need no broker. `brokersMax`: the size that the cluster cannot exceed. Throws SpecError. */
 export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promise<void> {
   const problems: Problem[] = []
-  const known = new Map(Object.entries(TOPIC_SETTINGS))
+  const knownSettings = new Map(Object.entries(TOPIC_SETTINGS))
   for (const topic of spec.topics ?? []) {
     const { name, at, replicationFactor = 1, config, defaults } = topic
     if (replicationFactor > brokersMax) {
@@ -30,7 +30,7 @@ export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promi
         message: `topic ${name} needs ${replicationFactor} brokers, but there will be ${brokersMax}`
       })
     }
-    const settings = [...defaults, ...config].filter(([setting]) => !isForeignSetting(setting, known))
+    const settings = [...defaults, ...config].filter(([setting]) => !isForeignSetting(setting, knownSettings))
     for (const problem of validateTopicConfigs(new Map(settings.map(([setting, { value }]) => [setting, value])))) {
       problems.push({ at: positionOf(topic, problem.name), message: problem.message })
     }
@@ -44,8 +44,8 @@ export async function checkBeforeStart(spec: Spec, brokersMax = Infinity): Promi
 /** Whether the schemas can be checked without the registry, which may hold their references or a laxer level. */
 function isSelfContained({ config, subjects = [] }: SchemasSpec): boolean {
   const counts = new Map(subjects.map(({ name, versions }) => [name, versions.length]))
-  return subjects.every(({ name, config: own, versions }) => {
-    const isLevelKnown = versions.length < 2 || 'compatibility' in own || 'compatibility' in config
+  return subjects.every(({ name, config: subjectConfig, versions }) => {
+    const isLevelKnown = versions.length < 2 || 'compatibility' in subjectConfig || 'compatibility' in config
     const references = versions.flatMap(version => version.references)
     return (
       isLevelKnown && references.every(each => each.version <= (counts.get(referencedSubject(name, each.subject)) ?? 0))
@@ -91,7 +91,7 @@ export async function applyAtStartup(spec: Spec, broker: LocalAdmin, options: St
   const logFailure = (error: Error): void => {
     if (!options.signal.aborted) log.error(`${spec.file} was not applied`, { event: 'apply_failed', err: error })
   }
-  const needed = await brokersNeeded(spec, target, options.defaultReplicas)
+  const requiredBrokers = await brokersNeeded(spec, target, options.defaultReplicas)
   const applyInCluster = async (): Promise<void> => {
     for (let attempt = 1; !options.signal.aborted; attempt++) {
       try {
@@ -102,39 +102,39 @@ export async function applyAtStartup(spec: Spec, broker: LocalAdmin, options: St
       }
     }
   }
-  if ((await liveBrokerCount(target)) < needed) {
-    awaitBrokers(needed, admin, options.signal).then(applyInCluster).catch(logFailure)
+  if ((await liveBrokerCount(target)) < requiredBrokers) {
+    awaitBrokers(requiredBrokers, admin, options.signal).then(applyInCluster).catch(logFailure)
   } else if (admin.registeredBrokerCount() > 1) await applyInCluster().catch(logFailure)
   else await applyAndLog(spec, admin)
 }
 
 /** A broker that is shutting down gets no more requests. */
 function untilAborted(admin: LocalAdmin, signal: AbortSignal): LocalAdmin {
-  const stopped = (): Promise<never> => Promise.reject(new Error('the broker is shutting down'))
+  const rejectRequest = (): Promise<never> => Promise.reject(new Error('the broker is shutting down'))
   return {
     ...admin,
-    send: (api, body) => (signal.aborted ? stopped() : admin.send(api, body)),
-    handleSchemaRequest: request => (signal.aborted ? stopped() : admin.handleSchemaRequest(request))
+    send: (api, body) => (signal.aborted ? rejectRequest() : admin.send(api, body)),
+    handleSchemaRequest: request => (signal.aborted ? rejectRequest() : admin.handleSchemaRequest(request))
   }
 }
 
 async function brokersNeeded({ topics = [], schemas }: Spec, target: Target, defaultReplicas: number): Promise<number> {
-  const existing = await readTopics(target)
+  const existingTopics = await readTopics(target)
   // The first schema creates the registry's topic with the default replication factor.
   return topics
-    .filter(({ name }) => !existing.has(name))
+    .filter(({ name }) => !existingTopics.has(name))
     .reduce(
       (max, { replicationFactor = defaultReplicas }) => Math.max(max, replicationFactor),
       schemas ? defaultReplicas : 1
     )
 }
 
-async function awaitBrokers(needed: number, admin: LocalAdmin, signal: AbortSignal): Promise<void> {
+async function awaitBrokers(requiredBrokers: number, admin: LocalAdmin, signal: AbortSignal): Promise<void> {
   for (let waitedMs = 0; !signal.aborted; waitedMs += POLL_MS) {
-    const live = await liveBrokerCount(localTarget(admin))
-    if (live >= needed) return
+    const liveCount = await liveBrokerCount(localTarget(admin))
+    if (liveCount >= requiredBrokers) return
     if (waitedMs % REMINDER_MS === 0) {
-      const message = `the resource file will be applied when ${needed} brokers are live; there are ${live}`
+      const message = `the resource file will be applied when ${requiredBrokers} brokers are live; there are ${liveCount}`
       admin.log[waitedMs === 0 ? 'info' : 'warn'](message, { event: 'apply_waiting' })
     }
     await sleep(admin.clock, POLL_MS)

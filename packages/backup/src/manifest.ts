@@ -51,7 +51,7 @@ export interface SavedPartition {
   readonly checksum: number
 }
 
-/** The last step of a backup; everything else is durable by then. */
+/** Writes backup.json atomically. Call it last, when all other files of the backup are durable. */
 export function writeManifest(backup: string, manifest: BrokerManifest | ClusterManifest): void {
   const value =
     'logDirs' in manifest ? { version: 1, ...manifest } : { version: 2, ...manifest, checksum: checksumOf(manifest) }

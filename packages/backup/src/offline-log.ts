@@ -17,10 +17,10 @@ export function openOfflineLog({
   segmentBytes = LOG_CONFIG_DEFAULTS.segmentBytes,
   ...options
 }: OfflineLogOptions): Log {
-  const never = Number.MAX_SAFE_INTEGER
+  const unlimitedMs = Number.MAX_SAFE_INTEGER
   return Log.open({
     ...options,
-    config: { ...LOG_CONFIG_DEFAULTS, segmentBytes, segmentMs: never, producerIdExpirationMs: never },
+    config: { ...LOG_CONFIG_DEFAULTS, segmentBytes, segmentMs: unlimitedMs, producerIdExpirationMs: unlimitedMs },
     probe: SILENT_LOG_PROBE,
     cleanStart: false,
     // Nothing to report here, because the failed operation also throws.
@@ -34,13 +34,13 @@ export function appendAsCoordinator(log: Log, batch: Buffer): void {
 }
 
 /**
- * Commits the open transactions of the producers in `committed`, and aborts the others. No coordinator of the restored
- * cluster knows them, so they would block read_committed consumers forever.
+ * Commits the open transactions of `committedProducerIds`, and aborts the others. No coordinator of the restored
+ * cluster knows these transactions, so they would block read_committed consumers forever.
  */
-export function endOpenTransactions(log: Log, timestamp: number, committed: readonly number[] = []): void {
-  for (const { producerId, epoch: producerEpoch, coordinatorEpoch: last } of Array.from(log.openTransactions())) {
-    const coordinatorEpoch = Math.max(last, 0)
-    const isCommit = committed.includes(producerId)
+export function endOpenTransactions(log: Log, timestamp: number, committedProducerIds: readonly number[] = []): void {
+  for (const { producerId, epoch: producerEpoch, coordinatorEpoch: lastEpoch } of Array.from(log.openTransactions())) {
+    const coordinatorEpoch = Math.max(lastEpoch, 0)
+    const isCommit = committedProducerIds.includes(producerId)
     appendAsCoordinator(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit }))
   }
 }

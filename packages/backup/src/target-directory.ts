@@ -21,9 +21,9 @@ interface DiskSpace {
 
 /** Throws BackupUsageError if `target` is inside one of the log directories. */
 export function requireOutside(target: string, directories: readonly string[]): void {
-  const inside = directories.find(directory => path.join(target, '/').startsWith(path.join(directory, '/')))
-  if (inside !== undefined)
-    throw new BackupUsageError(`${target} is inside ${inside}; store backups on a separate disk`)
+  const enclosingDirectory = directories.find(directory => path.join(target, '/').startsWith(path.join(directory, '/')))
+  if (enclosingDirectory !== undefined)
+    throw new BackupUsageError(`${target} is inside ${enclosingDirectory}; store backups on a separate disk`)
 }
 
 /**
@@ -35,9 +35,9 @@ export function requireDiskSpace(
   directories: readonly string[],
   needed: number = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
 ): void {
-  const existing = nearestExistingPath(target)
-  const { bavail, blocks, bsize } = fs.statfsSync(existing)
-  const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(existing).dev)
+  const existingPath = nearestExistingPath(target)
+  const { bavail, blocks, bsize } = fs.statfsSync(existingPath)
+  const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(existingPath).dev)
   const space = { needed, free: bavail * bsize, total: blocks * bsize, isShared }
   if (!hasEnoughSpace(space))
     throw new BackupUsageError(`not enough disk space for ${target}: ${describeShortage(space)}`)
@@ -61,9 +61,9 @@ function nearestExistingPath(target: string): string {
 function bytesIn(directory: string, depth = 2): number {
   const entries = fs.readdirSync(directory, { withFileTypes: true })
   return entries.reduce((sum, entry) => {
-    const where = `${directory}/${entry.name}`
-    if (entry.isDirectory()) return sum + (depth > 0 && fs.existsSync(where) ? bytesIn(where, depth - 1) : 0)
-    return sum + (fs.statSync(where, { throwIfNoEntry: false })?.size ?? 0)
+    const entryPath = `${directory}/${entry.name}`
+    if (entry.isDirectory()) return sum + (depth > 0 && fs.existsSync(entryPath) ? bytesIn(entryPath, depth - 1) : 0)
+    return sum + (fs.statSync(entryPath, { throwIfNoEntry: false })?.size ?? 0)
   }, 0)
 }
 
@@ -77,8 +77,8 @@ export function requireEmpty(targets: readonly string[]): void {
 
 /** Runs a backup into `target`, which must be absent or empty. Removes a partial backup, so that it is never used. */
 export async function withBackupDirectory<T>(target: string, run: () => Promise<T>): Promise<T> {
-  const found = fs.statSync(target, { throwIfNoEntry: false })
-  if (found !== undefined && (!found.isDirectory() || fs.readdirSync(target).length > 0))
+  const stats = fs.statSync(target, { throwIfNoEntry: false })
+  if (stats !== undefined && (!stats.isDirectory() || fs.readdirSync(target).length > 0))
     throw new BackupUsageError(`${target} already exists; use a new directory for each backup`)
   return emptyOnFailure([target], run())
 }

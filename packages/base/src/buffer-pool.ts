@@ -8,7 +8,7 @@ const CLASS_BITS_MAX = 26
  * slow (measured). Buffers are not cleared, and may be returned only after all I/O on them has completed.
  */
 export class BufferPool {
-  readonly #idle: Buffer[][] = []
+  readonly #freeLists: Buffer[][] = []
   readonly #idleBytesMax: number
   readonly #bitsMin: number
   #idleBytes = 0
@@ -18,7 +18,7 @@ export class BufferPool {
   constructor(idleBytesMax: number, bytesMin = 64 * 1024) {
     this.#bitsMin = Math.log2(bytesMin)
     this.#idleBytesMax = idleBytesMax
-    for (let bits = this.#bitsMin; bits <= CLASS_BITS_MAX; bits++) this.#idle.push([])
+    for (let bits = this.#bitsMin; bits <= CLASS_BITS_MAX; bits++) this.#freeLists.push([])
   }
 
   /** Bytes handed out and not given back. */
@@ -33,10 +33,10 @@ export class BufferPool {
   /** Returns a buffer of at least `bytes`, rounded up to its size class. Buffers above 64 MiB are not pooled. */
   take(bytes: number): Buffer {
     const index = this.#classOf(bytes)
-    const list = this.#idle[index]
-    const reused = list?.pop()
-    const buffer = reused ?? Buffer.allocUnsafeSlow(list === undefined ? bytes : 2 ** (index + this.#bitsMin))
-    if (reused !== undefined) this.#idleBytes -= reused.length
+    const freeList = this.#freeLists[index]
+    const pooledBuffer = freeList?.pop()
+    const buffer = pooledBuffer ?? Buffer.allocUnsafeSlow(freeList === undefined ? bytes : 2 ** (index + this.#bitsMin))
+    if (pooledBuffer !== undefined) this.#idleBytes -= pooledBuffer.length
     this.#takenBytes += buffer.length
     return buffer
   }
@@ -44,10 +44,10 @@ export class BufferPool {
   give(buffer: Buffer): void {
     this.#takenBytes -= buffer.length
     assert(this.#takenBytes >= 0, 'a buffer is given back once')
-    const list = this.#idle[this.#classOf(buffer.length)]
-    if (list === undefined || this.#idleBytes + buffer.length > this.#idleBytesMax) return
+    const freeList = this.#freeLists[this.#classOf(buffer.length)]
+    if (freeList === undefined || this.#idleBytes + buffer.length > this.#idleBytesMax) return
     this.#idleBytes += buffer.length
-    list.push(buffer)
+    freeList.push(buffer)
   }
 
   #classOf(bytes: number): number {

@@ -6,14 +6,14 @@ type Crc32c = (bytes: Uint8Array, seed: number) => number
 const require = createRequire(import.meta.url)
 
 function load(): Crc32c {
-  const scripted = require('crc-32/crc32c.js') as { buf(bytes: Uint8Array, seed: number): number }
-  const script: Crc32c = (bytes, seed) => scripted.buf(bytes, seed) >>> 0
+  const jsModule = require('crc-32/crc32c.js') as { buf(bytes: Uint8Array, seed: number): number }
+  const jsCrc32c: Crc32c = (bytes, seed) => jsModule.buf(bytes, seed) >>> 0
   try {
-    const native = require('@node-rs/crc32') as { crc32c(bytes: Uint8Array, seed: number): number }
-    // Crossing into native code costs more than the table loop below this size (dependencies measured at 1.8×).
-    return (bytes, seed) => (bytes.length < 128 ? script(bytes, seed) : native.crc32c(bytes, seed))
+    const nativeModule = require('@node-rs/crc32') as { crc32c(bytes: Uint8Array, seed: number): number }
+    // Below 128 bytes, a native call costs more than the JavaScript implementation (measured: 1.8 times as much).
+    return (bytes, seed) => (bytes.length < 128 ? jsCrc32c(bytes, seed) : nativeModule.crc32c(bytes, seed))
   } catch {
-    return script
+    return jsCrc32c
   }
 }
 

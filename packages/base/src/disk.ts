@@ -137,7 +137,7 @@ export type DiskWork = Generator<() => Promise<void>, void, void>
 
 /** `sync` of a file as a promise. Rejects with DiskError. */
 export function synced(file: DiskFile): Promise<void> {
-  return settled(done => file.sync(done))
+  return toPromise(done => file.sync(done))
 }
 
 /** Opens and fsyncs a file. Rejects with DiskError. */
@@ -152,10 +152,10 @@ export async function syncedFile(disk: Disk, path: string): Promise<void> {
 
 /** `syncDirectorySoon` as a promise. Rejects with DiskError. */
 export function syncedDirectory(disk: Disk, path: string): Promise<void> {
-  return settled(done => disk.syncDirectorySoon(path, done))
+  return toPromise(done => disk.syncDirectorySoon(path, done))
 }
 
-function settled(begin: (done: (error: DiskError | null) => void) => void): Promise<void> {
+function toPromise(begin: (done: (error: DiskError | null) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => begin(error => (error === null ? resolve() : reject(error))))
 }
 

@@ -4,12 +4,12 @@
 /** Names a rare branch. A simulation campaign fails unless some seed reaches it. `name` must be a string literal. */
 export function mark(_name: string): void {}
 
-/** A fault site. True: the caller takes a retriable failure or a smaller limit, which correct code must tolerate. */
+/** A fault injection point. If it returns true, the caller simulates a retriable failure or a lower limit. */
 export function isFaultAt(_name: string): boolean {
   return false
 }
 
-/** A fault site. The caller waits this long, which widens a window that is usually too short for a fault. */
+/** A fault injection point. The caller waits for the returned time, which widens a narrow race window. */
 export function delayMsAt(_name: string): number {
   return 0
 }

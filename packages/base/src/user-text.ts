@@ -48,36 +48,36 @@ export interface TextDecoding {
  */
 export function textDecoding(): TextDecoding {
   let bom: Bom | null = null
-  let wide: WideDecoder | null = null
+  let wideDecoder: WideDecoder | null = null
   /** The first bytes, buffered while they could be the start of a BOM. */
   let head = EMPTY
-  const begin = (bytes: Uint8Array, isWhole: boolean): Uint8Array => {
-    bom = bomOf(bytes, isWhole)
+  const begin = (bytes: Uint8Array, isEndOfInput: boolean): Uint8Array => {
+    bom = bomOf(bytes, isEndOfInput)
     head = bom === null ? Uint8Array.from(bytes) : EMPTY
     if (bom === null) return EMPTY
-    if (bom.encoding !== 'utf-8') wide = new WideDecoder(bom.encoding)
+    if (bom.encoding !== 'utf-8') wideDecoder = new WideDecoder(bom.encoding)
     const content = bom === NO_BOM ? bytes : bytes.subarray(bom.bytes.length)
-    return wide === null ? content : Buffer.from(wide.write(content))
+    return wideDecoder === null ? content : Buffer.from(wideDecoder.write(content))
   }
   return {
     write(chunk) {
       if (bom === null) return begin(head.length === 0 ? chunk : Buffer.concat([head, chunk]), false)
-      return wide === null ? chunk : Buffer.from(wide.write(chunk))
+      return wideDecoder === null ? chunk : Buffer.from(wideDecoder.write(chunk))
     },
     end() {
       const rest = bom === null ? begin(head, true) : EMPTY
-      return wide === null ? rest : Buffer.concat([rest, Buffer.from(wide.end(EMPTY))])
+      return wideDecoder === null ? rest : Buffer.concat([rest, Buffer.from(wideDecoder.end(EMPTY))])
     }
   }
 }
 
 /** Returns the BOM that `bytes` starts with, NO_BOM, or null if more bytes are needed to decide. */
-function bomOf(bytes: Uint8Array, isWhole: boolean): Bom | null {
+function bomOf(bytes: Uint8Array, isEndOfInput: boolean): Bom | null {
   for (const bom of BOMS) {
-    const known = Math.min(bytes.length, bom.bytes.length)
-    if (bom.bytes.slice(0, known).some((byte, at) => byte !== bytes[at])) continue
-    if (known === bom.bytes.length) return bom
-    if (!isWhole) return null
+    const comparedBytes = Math.min(bytes.length, bom.bytes.length)
+    if (bom.bytes.slice(0, comparedBytes).some((byte, at) => byte !== bytes[at])) continue
+    if (comparedBytes === bom.bytes.length) return bom
+    if (!isEndOfInput) return null
   }
   return NO_BOM
 }
@@ -92,9 +92,9 @@ function detectEncoding(bytes: Uint8Array): Encoding {
   // The highest byte of UTF-32 is always zero, the next one is for most characters.
   if (fourth === units / 2 && third >= units / 4) return 'utf-32le'
   if (first === units / 2 && second >= units / 4) return 'utf-32be'
-  const [even, odd] = [first + third, second + fourth]
-  if (odd >= units * LATIN_SHARE_MIN && even < odd / 10) return 'utf-16le'
-  return even >= units * LATIN_SHARE_MIN && odd < even / 10 ? 'utf-16be' : 'utf-8'
+  const [evenZeros, oddZeros] = [first + third, second + fourth]
+  if (oddZeros >= units * LATIN_SHARE_MIN && evenZeros < oddZeros / 10) return 'utf-16le'
+  return evenZeros >= units * LATIN_SHARE_MIN && oddZeros < evenZeros / 10 ? 'utf-16be' : 'utf-8'
 }
 
 function decodeUtf8(bytes: Uint8Array, bomBytes: number): string {
@@ -102,12 +102,12 @@ function decodeUtf8(bytes: Uint8Array, bomBytes: number): string {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
-    throw new TextError(notUtf8(bytes, bomBytes))
+    throw new TextError(invalidUtf8Message(bytes, bomBytes))
   }
 }
 
-function notUtf8(bytes: Uint8Array, bomBytes: number): string {
-  const at = firstInvalid(bytes)
+function invalidUtf8Message(bytes: Uint8Array, bomBytes: number): string {
+  const at = firstInvalidOffset(bytes)
   let start = at
   while (start > 0 && at - start < 20 && isWordByte(bytes[start - 1] as number)) start--
   let end = at
@@ -127,11 +127,11 @@ function isWordByte(byte: number): boolean {
 }
 
 /** The offset of the first invalid UTF-8 sequence, which must exist. */
-function firstInvalid(bytes: Uint8Array): number {
+function firstInvalidOffset(bytes: Uint8Array): number {
   // Invalid bytes decode to U+FFFD, so the re-encoded text first differs there.
-  const replaced = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
-  let at = replaced.findIndex((byte, index) => byte !== bytes[index])
-  while (at > 0 && ((replaced[at] as number) & 0xc0) === 0x80) at--
+  const reencodedBytes = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
+  let at = reencodedBytes.findIndex((byte, index) => byte !== bytes[index])
+  while (at > 0 && ((reencodedBytes[at] as number) & 0xc0) === 0x80) at--
   return at
 }
 
@@ -141,7 +141,7 @@ const UNITS = { 'utf-16le': 2, 'utf-16be': 2, 'utf-32le': 4, 'utf-32be': 4 } as 
 class WideDecoder {
   readonly #encoding: keyof typeof UNITS
   readonly #utf16 = new TextDecoder('utf-16le', { fatal: true, ignoreBOM: true })
-  #rest: Uint8Array = EMPTY
+  #partialUnit: Uint8Array = EMPTY
 
   constructor(encoding: keyof typeof UNITS) {
     this.#encoding = encoding
@@ -153,15 +153,15 @@ class WideDecoder {
 
   end(chunk: Uint8Array): string {
     const text = this.#decode(chunk, false)
-    if (this.#rest.length > 0) throw new TextError(this.#problem('it ends within a character'))
+    if (this.#partialUnit.length > 0) throw new TextError(this.#problem('it ends within a character'))
     return text
   }
 
   #decode(chunk: Uint8Array, stream: boolean): string {
-    const bytes = Buffer.concat([this.#rest, chunk])
-    const whole = bytes.length - (bytes.length % UNITS[this.#encoding])
-    this.#rest = bytes.subarray(whole)
-    const units = bytes.subarray(0, whole)
+    const bytes = Buffer.concat([this.#partialUnit, chunk])
+    const completeBytes = bytes.length - (bytes.length % UNITS[this.#encoding])
+    this.#partialUnit = bytes.subarray(completeBytes)
+    const units = bytes.subarray(0, completeBytes)
     try {
       if (this.#encoding === 'utf-32le' || this.#encoding === 'utf-32be') return this.#decodeUtf32(units)
       return this.#utf16.decode(this.#encoding === 'utf-16be' ? units.swap16() : units, { stream })
@@ -174,10 +174,10 @@ class WideDecoder {
   }
 
   #decodeUtf32(units: Buffer): string {
-    const isLittle = this.#encoding === 'utf-32le'
+    const isLittleEndian = this.#encoding === 'utf-32le'
     const parts: string[] = []
     for (let at = 0; at < units.length; at += 4) {
-      parts.push(String.fromCodePoint(isLittle ? units.readUInt32LE(at) : units.readUInt32BE(at)))
+      parts.push(String.fromCodePoint(isLittleEndian ? units.readUInt32LE(at) : units.readUInt32BE(at)))
     }
     return parts.join('')
   }

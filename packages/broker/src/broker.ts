@@ -69,7 +69,7 @@ export class Broker {
   #admin: AdminServer | null = null
   /** Only the console shows history, so there is none without an admin port. */
   #recorder: HistoryRecorder | null = null
-  #running: (Running & ReleasedNames) | null = null
+  #subsystems: (Running & ReleasedNames) | null = null
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
@@ -81,13 +81,13 @@ export class Broker {
     this.#settings = new EffectiveSettings(options.config)
     const context = createContext(options, {
       settings: () => this.#settings.values,
-      running: () => (this.#context.view.status() === 'running' ? this.#running : null),
+      running: () => (this.#context.view.status() === 'running' ? this.#subsystems : null),
       kafkaAddress: () => addressText(this.#listeners[0]?.listener.advertised)
     })
     this.metrics = context.metrics
     this.#lifecycle = new LifecycleLines(options.log, options.clock)
     const listeners = (): readonly BrokerListener[] => this.#listeners
-    this.#context = withMonitoring(context, () => this.#running, listeners)
+    this.#context = withMonitoring(context, () => this.#subsystems, listeners)
     this.schemas = new SchemaService(this.#context)
   }
 
@@ -96,16 +96,16 @@ export class Broker {
     return this.#clusterId
   }
 
-  /** For simulations, which check their invariants after each event. Null before startup and after shutdown. */
+  /** The subsystems, for the invariant checks of simulations. Null before startup and after shutdown. */
   get parts(): (Running & ReleasedNames) | null {
-    return this.#running
+    return this.#subsystems
   }
 
   /**
    * Resolves when clients can connect. Rejects with a message for the operator, or with StartCancelled soon after
-   * `cancelled` is aborted; in both cases everything is closed again.
+   * `signal` is aborted; in both cases everything is closed again.
    */
-  async start(cancelled: AbortSignal | null = null): Promise<Addresses> {
+  async start(signal: AbortSignal | null = null): Promise<Addresses> {
     const context = this.#context
     const { view } = context
     context.runtime.start()
@@ -114,19 +114,19 @@ export class Broker {
       context.auditTrail.start()
       const admin = await this.#startAdmin()
       await checkClientPorts(context.config, context.clock)
-      const running = await this.#startStorage(cancelled)
-      throwIfAborted(cancelled)
-      const kafka = await this.#startListeners(running)
+      const subsystems = await this.#startStorage(signal)
+      throwIfAborted(signal)
+      const kafka = await this.#startListeners(subsystems)
       const schemaRegistry = await this.schemas.start()
-      await running.peers.ready(connectionsOf(this.#listeners))
+      await subsystems.peers.ready(connectionsOf(this.#listeners))
       view.setStatus('running')
       const logDirs = view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
-      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, running)
+      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, subsystems)
       const addresses = { kafka: kafka.map(addressText), admin: admin === null ? null : addressText(admin) }
       this.#lifecycle.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
       const isRunning = (): boolean => view.status() === 'running'
       void warnOfUnreachable(this.#listeners, { ...context, isRunning, isContainer: process.pid === 1 })
-      this.#recorder?.start(createHistoryArchive(this.#options, running))
+      this.#recorder?.start(createHistoryArchive(this.#options, subsystems))
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycle.cancelled()
@@ -144,20 +144,22 @@ export class Broker {
     this.#lifecycle.stopping()
     this.#options.testHooks?.stopping()
     const historyClosed = this.#recorder?.stop(isClean)
-    if (isClean) await this.#running?.peers.controlledShutdown()
-    const stopping = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part => part.stop(graceMs))
-    this.#running?.parked.releaseAll()
-    this.#running?.fetchSessions.close()
-    this.#running?.shares.close()
-    this.#running?.coordinators.close('NOT_COORDINATOR')
-    this.#running?.lag.stop()
-    this.#running?.remote?.stop()
-    await Promise.all(stopping)
+    if (isClean) await this.#subsystems?.peers.controlledShutdown()
+    const stopPromises = [this.schemas, ...this.#listeners.map(({ listener }) => listener)].map(part =>
+      part.stop(graceMs)
+    )
+    this.#subsystems?.parked.releaseAll()
+    this.#subsystems?.fetchSessions.close()
+    this.#subsystems?.shares.close()
+    this.#subsystems?.coordinators.close('NOT_COORDINATOR')
+    this.#subsystems?.lag.stop()
+    this.#subsystems?.remote?.stop()
+    await Promise.all(stopPromises)
     // The failure is thrown last, so that the caller can start another broker on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
     this.#publisher?.stop()
     await historyClosed
-    this.#running = null
+    this.#subsystems = null
     for (const directory of this.#directories.splice(0)) directory.release()
     await this.#admin?.stop(graceMs)
     await this.#requests?.close({ isClean })
@@ -187,7 +189,7 @@ export class Broker {
     return this.#admin.start()
   }
 
-  async #startStorage(cancelled: AbortSignal | null): Promise<Running> {
+  async #startStorage(signal: AbortSignal | null): Promise<Running> {
     const context = this.#context
     const { config, view } = context
     const directories = this.#directories
@@ -197,13 +199,13 @@ export class Broker {
       onLeft: () => this.#onRemoved(),
       onSecondCluster: (problem: string) => this.#onSecondCluster(claimed.home.logDirectory, problem)
     }
-    const running = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
-    this.#running = withReleasedNames(running)
-    const { controller, cluster, peers, diskWatch, logChecks, maintenance } = running
-    view.attach({ ...running, ...claimed })
+    const subsystems = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
+    this.#subsystems = withReleasedNames(subsystems)
+    const { controller, cluster, peers, diskWatch, logChecks, maintenance } = subsystems
+    view.attach({ ...subsystems, ...claimed })
     diskWatch.start()
-    await running.startMetadata(() => throwIfAborted(cancelled))
-    await running.remote?.check()
+    await subsystems.startMetadata(() => throwIfAborted(signal))
+    await subsystems.remote?.check()
     const directoryIds = [...claimed.directoryIds.values(), ...claimed.formerIds]
     await cluster.register({
       ...registrationOf(config, peers.address),
@@ -215,41 +217,41 @@ export class Broker {
       if (this.#settings.update(controller.image)) this.#security?.reload()
     }
     applySettings()
-    await logChecks.run(controller.image, cancelled)
-    const publisher = new MetadataPublisher({ ...context, ...running, applySettings })
+    await logChecks.run(controller.image, signal)
+    const publisher = new MetadataPublisher({ ...context, ...subsystems, applySettings })
     this.#publisher = publisher
-    await publisher.openPartitions(() => throwIfAborted(cancelled))
-    peers.replication?.start(running.partitions)
-    running.coordinators.onLeadershipChange()
-    running.lag.start()
+    await publisher.openPartitions(() => throwIfAborted(signal))
+    peers.replication?.start(subsystems.partitions)
+    subsystems.coordinators.onLeadershipChange()
+    subsystems.lag.start()
     publisher.start(metadataChangeLog(context.log.named('metadata'), context.clock, controller.image))
     diskWatch.reserveBallast()
     maintenance.start()
-    running.mover.start()
-    running.remote?.start()
-    return running
+    subsystems.mover.start()
+    subsystems.remote?.start()
+    return subsystems
   }
 
-  async #startListeners(running: Running): Promise<Addresses['kafka']> {
+  async #startListeners(subsystems: Running): Promise<Addresses['kafka']> {
     const context = this.#context
     const { config, clock } = context
-    this.#requests = await createRequestPipeline(context, running, this.schemas)
-    const security = new ListenerSecurity({ ...context, controller: running.controller })
+    this.#requests = await createRequestPipeline(context, subsystems, this.schemas)
+    const security = new ListenerSecurity({ ...context, controller: subsystems.controller })
     this.#security = security
     await security.open()
     const { execute } = this.#requests
-    this.#listeners = createListeners({ ...context, execute, security, clusterAddress: running.peers.address })
-    const bound = await Promise.all(
+    this.#listeners = createListeners({ ...context, execute, security, clusterAddress: subsystems.peers.address })
+    const boundAddresses = await Promise.all(
       this.#listeners.map(({ listener }) => listenOrReclaim(() => listener.start(), clock))
     )
-    return bound.slice(0, config.listeners.length)
+    return boundAddresses.slice(0, config.listeners.length)
   }
 
   /** Resolves with the error that prevented a log from closing cleanly, or null. */
   async #stopStorage(isClean: boolean): Promise<unknown> {
-    if (this.#running === null) return null
-    const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#running
-    this.#running.mover.stop()
+    if (this.#subsystems === null) return null
+    const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#subsystems
+    this.#subsystems.mover.stop()
     await maintenance.stop()
     if (isClean) {
       // A command cannot be committed while the fsyncs of the other voters hang.

@@ -40,13 +40,13 @@ export interface AuthorizerOptions {
 /** A matching DENY takes precedence. Otherwise a request needs a matching ALLOW. */
 export class Authorizer {
   readonly #options: AuthorizerOptions
-  readonly #superUser: Decision = { isAllowed: true, reason: 'super-user', rule: null }
-  readonly #noMatch: Decision = { isAllowed: false, reason: 'no-match', rule: null }
-  readonly #noRules: Decision
+  readonly #superUserDecision: Decision = { isAllowed: true, reason: 'super-user', rule: null }
+  readonly #noMatchDecision: Decision = { isAllowed: false, reason: 'no-match', rule: null }
+  readonly #noAclsDecision: Decision
 
   constructor(options: AuthorizerOptions) {
     this.#options = options
-    this.#noRules = { isAllowed: options.allowsUnruled, reason: 'no-rules', rule: null }
+    this.#noAclsDecision = { isAllowed: options.allowsUnruled, reason: 'no-rules', rule: null }
   }
 
   /** Changes whenever an ACL changes, which invalidates cached decisions. */
@@ -54,53 +54,54 @@ export class Authorizer {
     return this.#options.rules.version
   }
 
-  decide(subject: RequestOrigin, operation: Operation, resource: { type: ResourceType; name: string }): Decision {
+  decide(origin: RequestOrigin, operation: Operation, resource: { type: ResourceType; name: string }): Decision {
     const { rules, superUsers } = this.#options
-    if (superUsers.has(subject.principal)) return this.#superUser
-    const host = canonicalHost(subject.host) ?? subject.host
+    if (superUsers.has(origin.principal)) return this.#superUserDecision
+    const host = canonicalHost(origin.host) ?? origin.host
     let hasAcls = false
-    let allowing: AclRule | null = null
-    for (const indexed of rules.about(resource.type, resource.name)) {
+    let allowRule: AclRule | null = null
+    for (const indexedRule of rules.about(resource.type, resource.name)) {
       hasAcls = true
-      if (!matchesClient(indexed, subject.principal, host) || !matchesOperation(indexed.rule, operation)) continue
-      if (indexed.rule.permission === 'DENY') return { isAllowed: false, reason: 'rule', rule: indexed.rule }
-      allowing ??= indexed.rule
+      if (!matchesClient(indexedRule, origin.principal, host) || !matchesOperation(indexedRule.rule, operation))
+        continue
+      if (indexedRule.rule.permission === 'DENY') return { isAllowed: false, reason: 'rule', rule: indexedRule.rule }
+      allowRule ??= indexedRule.rule
     }
-    if (allowing !== null) return { isAllowed: true, reason: 'rule', rule: allowing }
-    return hasAcls ? this.#noMatch : this.#noRules
+    if (allowRule !== null) return { isAllowed: true, reason: 'rule', rule: allowRule }
+    return hasAcls ? this.#noMatchDecision : this.#noAclsDecision
   }
 
   /** Whether the operation is allowed on at least one resource of this type, like Kafka's authorizeByResourceType. */
-  allowsSomewhere(subject: RequestOrigin, operation: Operation, type: ResourceType): boolean {
+  allowsSomewhere(origin: RequestOrigin, operation: Operation, type: ResourceType): boolean {
     const { rules, superUsers, allowsUnruled } = this.#options
-    if (superUsers.has(subject.principal)) return true
-    const host = canonicalHost(subject.host) ?? subject.host
-    const allowed: AclRule[] = []
-    const denied: AclRule[] = []
-    for (const indexed of rules.ofType(type)) {
-      const { rule } = indexed
+    if (superUsers.has(origin.principal)) return true
+    const host = canonicalHost(origin.host) ?? origin.host
+    const allowRules: AclRule[] = []
+    const denyRules: AclRule[] = []
+    for (const indexedRule of rules.ofType(type)) {
+      const { rule } = indexedRule
       if (
-        !matchesClient(indexed, subject.principal, host) ||
+        !matchesClient(indexedRule, origin.principal, host) ||
         (rule.operation !== operation && rule.operation !== 'ALL')
       )
         continue
-      const isAboutAll = rule.patternType === 'LITERAL' && rule.resourceName === WILDCARD
-      if (rule.permission === 'ALLOW') allowed.push(rule)
-      else if (isAboutAll) return false
-      else denied.push(rule)
+      const isWildcard = rule.patternType === 'LITERAL' && rule.resourceName === WILDCARD
+      if (rule.permission === 'ALLOW') allowRules.push(rule)
+      else if (isWildcard) return false
+      else denyRules.push(rule)
     }
-    if (allowed.some(rule => !denied.some(denial => covers(denial, rule)))) return true
+    if (allowRules.some(rule => !denyRules.some(denial => covers(denial, rule)))) return true
     return allowsUnruled && !rules.isAboutAll(type)
   }
 }
 
-function matchesClient({ rule, host }: IndexedRule, principal: string, from: string): boolean {
-  return (rule.principal === principal || rule.principal === ALL_USERS) && (host === WILDCARD || host === from)
+function matchesClient({ rule, host }: IndexedRule, principal: string, clientHost: string): boolean {
+  return (rule.principal === principal || rule.principal === ALL_USERS) && (host === WILDCARD || host === clientHost)
 }
 
-function matchesOperation({ operation, permission }: AclRule, requested: Operation): boolean {
-  if (operation === requested || operation === 'ALL') return true
-  return permission === 'ALLOW' && IMPLIED_BY[requested]?.has(operation) === true
+function matchesOperation({ operation, permission }: AclRule, requestedOperation: Operation): boolean {
+  if (operation === requestedOperation || operation === 'ALL') return true
+  return permission === 'ALLOW' && IMPLIED_BY[requestedOperation]?.has(operation) === true
 }
 
 /** Whether the DENY matches every resource that the ALLOW matches. */

@@ -12,7 +12,7 @@ import {
   wordOf
 } from './rule.ts'
 
-/** With a `resourceTypeFilter`, it matches every ACL of that type. */
+/** A filter that matches every ACL of one resource type, once `resourceTypeFilter` is added. */
 export const ANY_ACL_FILTER = {
   resourceNameFilter: null,
   patternTypeFilter: ANY_CODE,
@@ -93,7 +93,7 @@ export function ruleFilter(filter: FilterCodes): ((rule: AclRule) => boolean) | 
   const matchesName = (rule: AclRule): boolean =>
     name === null || (filter.patternType === MATCH_CODE ? matchesResourceName(rule, name) : rule.resourceName === name)
   return rule =>
-    // Kafka's clients cannot represent a subject, so only a filter for that type matches one.
+    // Kafka clients do not know the resource type SUBJECT, so its ACLs match only a filter that names the type.
     (type === null ? rule.resourceType !== 'SUBJECT' : rule.resourceType === type) &&
     (pattern === null || rule.patternType === pattern) &&
     (operation === null || rule.operation === operation) &&
@@ -110,9 +110,9 @@ export function matchesResourceName({ patternType, resourceName }: AclRule, name
 }
 
 /** The enum name of a filter code: null for ANY, undefined for an unknown code. */
-function filterEnumOf<Word extends string>(
-  codes: Readonly<Record<Word, number>>,
+function filterEnumOf<EnumName extends string>(
+  codes: Readonly<Record<EnumName, number>>,
   code: number
-): Word | null | undefined {
+): EnumName | null | undefined {
   return code === ANY_CODE ? null : wordOf(codes, code)
 }

@@ -8,8 +8,8 @@ export function principalOf(text: string): string {
 }
 
 /** Converts an enum name to its command-line form: DESCRIBE_CONFIGS becomes `describe-configs`. */
-export function lower(word: string): string {
-  return word.toLowerCase().replaceAll('_', '-')
+export function lower(enumName: string): string {
+  return enumName.toLowerCase().replaceAll('_', '-')
 }
 
 /** Describes a resource pattern, such as `topics that begin with team-`, `topic orders` or `every topic`. */
@@ -23,9 +23,9 @@ export function resourceText({ resourceType, resourceName, patternType }: AclRul
 /** Describes an ACL, such as `User:alice may write topic orders`. */
 export function ruleText(rule: AclRule): string {
   const verb = rule.permission === 'ALLOW' ? 'may' : 'must not'
-  const from = rule.host === WILDCARD ? '' : ` from ${rule.host}`
+  const hostSuffix = rule.host === WILDCARD ? '' : ` from ${rule.host}`
   const operation = rule.operation === 'ALL' ? 'do everything with' : lower(rule.operation)
-  return `${rule.principal} ${verb} ${operation} ${resourceText(rule)}${from}`
+  return `${rule.principal} ${verb} ${operation} ${resourceText(rule)}${hostSuffix}`
 }
 
 export interface Verdict {
@@ -38,8 +38,8 @@ export interface Verdict {
 /** Explains a decision, such as `User:alice may write topic orders: "User:alice may write every topic"`. */
 export function verdictText({ principal, operation, resource, decision }: Verdict): string {
   const verb = decision.isAllowed ? 'may' : 'may not'
-  const object = resource.type === 'CLUSTER' ? 'the cluster' : `${lower(resource.type)} ${resource.name}`
-  return `${principal} ${verb} ${lower(operation)} ${object}: ${reasonOf(decision, operation)}`
+  const resourceLabel = resource.type === 'CLUSTER' ? 'the cluster' : `${lower(resource.type)} ${resource.name}`
+  return `${principal} ${verb} ${lower(operation)} ${resourceLabel}: ${reasonOf(decision, operation)}`
 }
 
 function reasonOf({ isAllowed, reason, rule }: Decision, operation: Operation): string {
@@ -48,6 +48,6 @@ function reasonOf({ isAllowed, reason, rule }: Decision, operation: Operation): 
     if (reason === 'no-match') return 'no ACL allows it'
     return `the resource has no ACL, and allow.everyone.if.no.acl.found is ${isAllowed}`
   }
-  const isNamed = rule.operation === operation || rule.operation === 'ALL'
-  return `"${ruleText(rule)}"${isNamed ? '' : `, which includes ${lower(operation)}`}`
+  const isDirectMatch = rule.operation === operation || rule.operation === 'ALL'
+  return `"${ruleText(rule)}"${isDirectMatch ? '' : `, which includes ${lower(operation)}`}`
 }

@@ -17,7 +17,7 @@ interface ResourceIndex {
   readonly lengths: Map<number, number>
 }
 
-const NONE: readonly IndexedRule[] = []
+const NO_RULES: readonly IndexedRule[] = []
 
 /** A set of ACLs. A lookup costs one map access per distinct prefix length, regardless of the number of ACLs. */
 export class RuleSet {
@@ -45,28 +45,28 @@ export class RuleSet {
   add(rule: AclRule): void {
     const key = ruleKey(rule)
     if (this.#rules.has(key)) return
-    const indexed = { rule, host: canonicalHost(rule.host) ?? rule.host }
-    this.#rules.set(key, indexed)
+    const indexedRule = { rule, host: canonicalHost(rule.host) ?? rule.host }
+    this.#rules.set(key, indexedRule)
     this.#version++
     const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
     const byName = rule.patternType === 'LITERAL' ? literal : prefixed
-    const existing = byName.get(rule.resourceName)
-    if (existing !== undefined) return void existing.push(indexed)
-    byName.set(rule.resourceName, [indexed])
+    const existingRules = byName.get(rule.resourceName)
+    if (existingRules !== undefined) return void existingRules.push(indexedRule)
+    byName.set(rule.resourceName, [indexedRule])
     if (byName === prefixed) lengths.set(rule.resourceName.length, (lengths.get(rule.resourceName.length) ?? 0) + 1)
   }
 
   delete(rule: AclRule): void {
     const key = ruleKey(rule)
-    const indexed = this.#rules.get(key)
-    if (indexed === undefined) return
+    const indexedRule = this.#rules.get(key)
+    if (indexedRule === undefined) return
     this.#rules.delete(key)
     this.#version++
     const { resourceName: name, patternType } = rule
     const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
     const byName = patternType === 'LITERAL' ? literal : prefixed
-    const left = (byName.get(name) ?? []).filter(each => each !== indexed)
-    if (left.length > 0) return void byName.set(name, left)
+    const remainingRules = (byName.get(name) ?? []).filter(each => each !== indexedRule)
+    if (remainingRules.length > 0) return void byName.set(name, remainingRules)
     byName.delete(name)
     if (byName === literal) return
     const count = (lengths.get(name.length) ?? 1) - 1
@@ -84,10 +84,10 @@ export class RuleSet {
   *about(type: ResourceType, name: string): Generator<IndexedRule, void> {
     const index = this.#indexes.get(type)
     if (index === undefined) return
-    yield* index.literal.get(name) ?? NONE
-    if (name !== WILDCARD) yield* index.literal.get(WILDCARD) ?? NONE
+    yield* index.literal.get(name) ?? NO_RULES
+    if (name !== WILDCARD) yield* index.literal.get(WILDCARD) ?? NO_RULES
     for (const length of index.lengths.keys()) {
-      if (length <= name.length) yield* index.prefixed.get(name.slice(0, length)) ?? NONE
+      if (length <= name.length) yield* index.prefixed.get(name.slice(0, length)) ?? NO_RULES
     }
   }
 
@@ -105,8 +105,8 @@ export class RuleSet {
   }
 
   #indexOf(type: ResourceType): ResourceIndex {
-    const known = this.#indexes.get(type)
-    if (known !== undefined) return known
+    const existingIndex = this.#indexes.get(type)
+    if (existingIndex !== undefined) return existingIndex
     const index = { literal: new Map(), prefixed: new Map(), lengths: new Map() }
     this.#indexes.set(type, index)
     return index

@@ -49,8 +49,11 @@ export const CLUSTER_NAME = 'kafka-cluster'
 export const WILDCARD = '*'
 
 /** The enum name of a protocol code; undefined if the code is unknown. */
-export function wordOf<Word extends string>(codes: Readonly<Record<Word, number>>, code: number): Word | undefined {
-  return (Object.keys(codes) as Word[]).find(word => codes[word] === code)
+export function wordOf<EnumName extends string>(
+  codes: Readonly<Record<EnumName, number>>,
+  code: number
+): EnumName | undefined {
+  return (Object.keys(codes) as EnumName[]).find(enumName => codes[enumName] === code)
 }
 
 /** A host that matches no ACL's address. */
@@ -99,9 +102,9 @@ const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/
 
 /** Normalizes an IP address, because Java and Node format IPv6 differently. Null if `host` is not an IP address. */
 export function canonicalHost(host: string): string | null {
-  const plain = host.replace(/^::ffff:(?=\d+\.)/i, '')
-  if (IPV4.test(plain)) return plain
-  const address = plain.replace(/%.*$/, '')
+  const unmappedHost = host.replace(/^::ffff:(?=\d+\.)/i, '')
+  if (IPV4.test(unmappedHost)) return unmappedHost
+  const address = unmappedHost.replace(/%.*$/, '')
   if (!/^[\da-f:.]*:[\da-f:.]*$/i.test(address)) return null
   const url = URL.parse(`http://[${address}]/`)
   return url === null ? null : url.hostname.slice(1, -1)

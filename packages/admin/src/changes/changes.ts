@@ -83,7 +83,7 @@ export interface Difference {
 }
 
 export interface ChangeDescription {
-  /** With defaults resolved and no-ops removed: the change to apply, and to print as a command. */
+  /** The change to apply and to print as a command, with defaults resolved and no-ops removed. */
   readonly change: AdminChange
   readonly differences: readonly Difference[]
   /** Risks, such as data loss or reduced durability. */
@@ -126,7 +126,7 @@ export interface Reassignment {
   readonly partition: number
   readonly from: readonly number[]
   readonly to: readonly number[]
-  /** Bytes that the new replicas have, and need. Null: a broker did not report its replica. */
+  /** Bytes copied to the new replicas, out of the total. Null if a broker did not report its replica's size. */
   readonly progress: { readonly copied: number; readonly total: number } | null
 }
 
@@ -134,7 +134,7 @@ export interface ReassignmentList {
   readonly reassignments: readonly Reassignment[]
   /** The number of reassignments before the list was truncated. */
   readonly total: number
-  /** Bytes per second and broker. Null: unthrottled. */
+  /** The replication throttle of each broker, in bytes per second. Null if there is no throttle. */
   readonly throttle: number | null
   readonly missingBrokers: readonly number[]
 }
@@ -149,7 +149,7 @@ export interface Plan extends ChangeDescription {
 /** Plans changes on behalf of one caller. The methods reject with ChangeRejected. */
 export interface AdminTasks {
   readonly bootstrap: string
-  /** `isPreview`: also send a validate-only request, where the Kafka API has one. */
+  /** With `isPreview`, also sends a validate-only request if the Kafka API supports that. */
   plan(change: AdminChange, isPreview: boolean): Promise<Plan>
   /** Lists the reassignments in progress of one topic, or of all topics for null. */
   reassignments(topic: string | null): Promise<ReassignmentList>

@@ -5,12 +5,12 @@ type Check = (value: unknown) => boolean
 
 const INT32_MAX = 2 ** 31 - 1
 
-const text: Check = value => typeof value === 'string' && value.isWellFormed()
-const flag: Check = value => typeof value === 'boolean'
-const positive: Check = value => typeof value === 'number' && value > 0 && value <= Number.MAX_SAFE_INTEGER
-const id: Check = value => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= INT32_MAX
-const count: Check = value => id(value) && value !== 0
-const name: Check = value => text(value) && value !== ''
+const isText: Check = value => typeof value === 'string' && value.isWellFormed()
+const isBoolean: Check = value => typeof value === 'boolean'
+const isPositive: Check = value => typeof value === 'number' && value > 0 && value <= Number.MAX_SAFE_INTEGER
+const isId: Check = value => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= INT32_MAX
+const isCount: Check = value => isId(value) && value !== 0
+const name: Check = value => isText(value) && value !== ''
 
 function orNull(check: Check): Check {
   return value => value === null || check(value)
@@ -32,33 +32,45 @@ function object(fields: Readonly<Record<string, Check>>): Check {
   return value => isObject(value) && invalidField(value, fields) === undefined
 }
 
-const acl = { resourceType: name, resourceName: text, patternType: name, principal: name, host: name, permission: name }
+const ACL_FIELDS = {
+  resourceType: name,
+  resourceName: isText,
+  patternType: name,
+  principal: name,
+  host: name,
+  permission: name
+}
 
 const FIELDS: { readonly [Kind in ChangeKind]: Readonly<Record<keyof ChangeArguments[Kind], Check>> } = {
-  'create-topic': { topic: text, partitions: orNull(count), replicationFactor: orNull(count), configs: pairs(text) },
-  'alter-topic-configs': { topic: name, configs: pairs(orNull(text)) },
-  'add-partitions': { topic: name, partitions: count },
+  'create-topic': {
+    topic: isText,
+    partitions: orNull(isCount),
+    replicationFactor: orNull(isCount),
+    configs: pairs(isText)
+  },
+  'alter-topic-configs': { topic: name, configs: pairs(orNull(isText)) },
+  'add-partitions': { topic: name, partitions: isCount },
   'delete-topic': { topic: name },
-  'create-acls': { ...acl, operations: list(name) },
-  'delete-acl': { ...acl, operation: name },
-  'set-password': { user: name, isNew: flag },
+  'create-acls': { ...ACL_FIELDS, operations: list(name) },
+  'delete-acl': { ...ACL_FIELDS, operation: name },
+  'set-password': { user: name, isNew: isBoolean },
   'delete-user': { user: name },
   'set-quotas': {
-    entity: object({ user: optional(orNull(text)), clientId: optional(orNull(text)) }),
-    limits: pairs(positive),
+    entity: object({ user: optional(orNull(isText)), clientId: optional(orNull(isText)) }),
+    limits: pairs(isPositive),
     removed: optional(list(name))
   },
   'register-schema': {
     subject: name,
     schemaType: value => value === 'AVRO' || value === 'JSON' || value === 'PROTOBUF',
     schema: name,
-    references: list(object({ name, subject: name, version: count }))
+    references: list(object({ name, subject: name, version: isCount }))
   },
   'set-compatibility': { subject: orNull(name), level: orNull(name) },
-  'delete-schema': { subject: name, version: orNull(count) },
-  reassign: { topics: list(name), replicationFactor: orNull(count), brokers: orNull(list(id)) },
+  'delete-schema': { subject: name, version: orNull(isCount) },
+  reassign: { topics: list(name), replicationFactor: orNull(isCount), brokers: orNull(list(isId)) },
   'cancel-reassignment': { topics: list(name) },
-  'set-throttle': { bytesPerSecond: orNull(value => positive(value) && Number.isInteger(value)) }
+  'set-throttle': { bytesPerSecond: orNull(value => isPositive(value) && Number.isInteger(value)) }
 }
 
 /** The change, or an error message. Unknown fields are errors, so that no argument is silently ignored. */
@@ -78,6 +90,6 @@ function invalidField(
   value: Readonly<Record<string, unknown>>,
   fields: Readonly<Record<string, Check>>
 ): string | undefined {
-  const unknown = Object.keys(value).find(key => !Object.hasOwn(fields, key))
-  return unknown ?? Object.entries(fields).find(([key, check]) => !check(value[key]))?.[0]
+  const unknownField = Object.keys(value).find(key => !Object.hasOwn(fields, key))
+  return unknownField ?? Object.entries(fields).find(([key, check]) => !check(value[key]))?.[0]
 }

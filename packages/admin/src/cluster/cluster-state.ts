@@ -71,8 +71,8 @@ export async function describeCluster(cluster: ClusterClient) {
 export async function readClusterState(cluster: ClusterClient): Promise<ClusterState> {
   const { clusterId, brokers } = await describeCluster(cluster)
   const { topics } = await cluster.retry(() => cluster.metadata(null))
-  const partitions = topics.flatMap(({ name, partitions: own }) =>
-    own.map(({ partitionIndex: index, leaderId: leader, replicaNodes: replicas, isrNodes: inSync }) => {
+  const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
+    topicPartitions.map(({ partitionIndex: index, leaderId: leader, replicaNodes: replicas, isrNodes: inSync }) => {
       return { topic: name ?? '', index, leader, replicas, inSync, isInternal: isInternalTopic(name ?? '') }
     })
   )
@@ -114,8 +114,8 @@ async function readOfflineReplicas(
   cluster: ClusterClient,
   brokers: readonly BrokerState[]
 ): Promise<readonly OfflineReplica[]> {
-  const live = brokers.filter(({ isThere }) => isThere)
-  if (live.length < 2) return []
+  const liveBrokers = brokers.filter(({ isThere }) => isThere)
+  if (liveBrokers.length < 2) return []
   const read = async ({ id: broker }: BrokerState): Promise<OfflineReplica[]> => {
     const { topics } = await (await cluster.node(broker)).send(metadataApi, { topics: null })
     return topics.flatMap(({ name, partitions }) =>
@@ -124,7 +124,7 @@ async function readOfflineReplicas(
         .map(({ partitionIndex: index }) => ({ topic: name ?? '', index, broker }))
     )
   }
-  return (await Promise.all(live.map(broker => read(broker).catch(() => [])))).flat()
+  return (await Promise.all(liveBrokers.map(broker => read(broker).catch(() => [])))).flat()
 }
 
 /** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
@@ -133,7 +133,7 @@ export type ReplicaSizes = (partition: PartitionRef, broker: number, ifUnknown?:
 /** Unresponsive brokers are skipped. */
 export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
   const sizes = new Map<string, number>()
-  const live = brokers.filter(({ isThere }) => isThere)
+  const liveBrokers = brokers.filter(({ isThere }) => isThere)
   const read = async ({ id }: BrokerState): Promise<void> => {
     const { results } = await (await cluster.node(id)).send(describeLogDirsApi, { topics: null })
     for (const { topics } of results) {
@@ -144,7 +144,7 @@ export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly
       }
     }
   }
-  await Promise.all(live.map(broker => read(broker).catch(() => {})))
+  await Promise.all(liveBrokers.map(broker => read(broker).catch(() => {})))
   return (partition, broker, ifUnknown = 0) => sizes.get(`${partitionName(partition)} ${broker}`) ?? ifUnknown
 }
 

@@ -35,7 +35,7 @@ export interface DecommissionOptions {
   readonly notify: (message: string) => void
 }
 
-/** New topics may be placed on the broker while its partitions are reassigned. */
+/** Limits the reassignment rounds, which repeat because new topics may be placed on the broker in the meantime. */
 const ROUNDS_MAX = 5
 const VOTER_REMOVAL_TIMEOUT_MS = 15_000
 const POLL_MS = 100
@@ -46,13 +46,14 @@ export async function decommissionBroker(cluster: ClusterClient, id: number, opt
   for (let round = 0; ; round++) {
     const state = await readStateForChange(cluster, options.isDryRun)
     const plan = await planDecommission(options, cluster, state, id)
-    const isKnown = state.brokers.some(broker => broker.id === id)
-    const isDone = !isKnown && plan.moves.length === 0 && (round > 0 || offlinePartitionsOn(state, id).length === 0)
+    const isRegistered = state.brokers.some(broker => broker.id === id)
+    const isDone =
+      !isRegistered && plan.moves.length === 0 && (round > 0 || offlinePartitionsOn(state, id).length === 0)
     if (isDone) return { moved, wasMember: round > 0 || moved > 0 }
     if (round === 0 && !(await options.confirm(plan))) return null
     await reassignReplicas(options, cluster, state, { id, plan })
     moved += plan.moves.length
-    if (!isKnown || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
+    if (!isRegistered || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
       await awaitVoterRemoval(options, cluster, id)
       if (round < ROUNDS_MAX && isStillInUse(await readClusterState(cluster), id)) continue
       return { moved, wasMember: true }
@@ -72,15 +73,15 @@ async function planDecommission(
     const remedy = 'add another broker first, or stop this one and delete its data'
     throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${remedy}`)
   }
-  const lost = offlinePartitionsOn(state, id)
-  if (lost.length > 0 && !options.isUnclean) {
-    requireNoOtherHolder(state, lost, id)
-    const what = `it is down, and no other broker has the records of ${abbreviatedList(lost.map(partitionName))}`
+  const offlinePartitions = offlinePartitionsOn(state, id)
+  if (offlinePartitions.length > 0 && !options.isUnclean) {
+    requireNoOtherReplicaDown(state, offlinePartitions, id)
+    const problem = `it is down, and no other broker has the records of ${abbreviatedList(offlinePartitions.map(partitionName))}`
     const remedy = 'restart it, or discard these records with --unclean'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${remedy}`)
+    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${problem}; ${remedy}`)
   }
   const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
-  const candidates = { brokers: candidatesOf(targets), down: candidatesOf(othersDown(state, id)) }
+  const candidates = { brokers: candidatesOf(targets), down: candidatesOf(otherDownBrokers(state, id)) }
   const partitions = finalAssignment(state)
   const moves = planReplicas({ ...candidates, partitions, isChosen, replicationFactor: null, isSpread: false })
   const plan = await withBytesToCopy(cluster, state, moves)
@@ -89,38 +90,44 @@ async function planDecommission(
 }
 
 /**
- * A broker that is down can be unregistered with replicas that the plan has missed, such as those of a new topic. If it
- * was restarting, it registers again.
+ * Whether the broker is still registered or assigned replicas. The plan may have missed replicas, such as those of a
+ * new topic, and a broker that was only restarting registers again.
  */
 function isStillInUse({ brokers, partitions, moves }: ClusterState, id: number): boolean {
   if (brokers.some(broker => broker.id === id)) return true
-  const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(partitionName))
-  return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(partitionName(partition)))
+  const removalPartitions = new Set(moves.filter(({ removing }) => removing.includes(id)).map(partitionName))
+  return partitions.some(
+    partition => partition.replicas.includes(id) && !removalPartitions.has(partitionName(partition))
+  )
 }
 
-function othersDown({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
+function otherDownBrokers({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
   return brokers.filter(broker => !broker.isThere && broker.id !== id)
 }
 
-/** A live broker keeps its replicas while another broker that the partition needs is down. Throws BrokerError. */
+/** Throws BrokerError if another broker is down and the plan would leave a partition with fewer live replicas. */
 function requireOthersLive(state: ClusterState, { moves }: ReassignmentPlan, id: number): void {
-  const isNeeded = ({ id: other }: { readonly id: number }): boolean =>
-    moves.some(({ replicas, target }) => target.includes(other) || target.length < replicas.length)
-  const needed = othersDown(state, id).find(isNeeded)
-  if (needed === undefined) return
-  const remedy = `start it first; if it will not return, run \`streambus cluster leave ${needed.id}\` first`
+  const isNeeded = ({ id: otherId }: { readonly id: number }): boolean =>
+    moves.some(({ replicas, target }) => target.includes(otherId) || target.length < replicas.length)
+  const requiredBroker = otherDownBrokers(state, id).find(isNeeded)
+  if (requiredBroker === undefined) return
+  const remedy = `start it first; if it will not return, run \`streambus cluster leave ${requiredBroker.id}\` first`
   const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
-  throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${needed.id}`, `${reason}: ${remedy}`)
+  throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${requiredBroker.id}`, `${reason}: ${remedy}`)
 }
 
-/** An unclean election would discard records that another broker brings back when it restarts. Throws BrokerError. */
-function requireNoOtherHolder(state: ClusterState, offline: readonly PartitionState[], id: number): void {
-  for (const { id: other } of othersDown(state, id)) {
-    const held = offline.filter(({ replicas }) => replicas.includes(other))
-    if (held.length === 0) continue
-    const reason = `it is down, and may have the records of ${abbreviatedList(held.map(partitionName))}`
+/** Throws BrokerError if another down broker may have records that an unclean election would discard. */
+function requireNoOtherReplicaDown(
+  state: ClusterState,
+  offlinePartitions: readonly PartitionState[],
+  id: number
+): void {
+  for (const { id: otherId } of otherDownBrokers(state, id)) {
+    const hostedPartitions = offlinePartitions.filter(({ replicas }) => replicas.includes(otherId))
+    if (hostedPartitions.length === 0) continue
+    const reason = `it is down, and may have the records of ${abbreviatedList(hostedPartitions.map(partitionName))}`
     const remedy = 'start it first; if it will not return, --unclean discards the records of all offline partitions'
-    throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${other}`, `${reason}: ${remedy} of broker ${id}`)
+    throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${otherId}`, `${reason}: ${remedy} of broker ${id}`)
   }
 }
 
@@ -136,22 +143,23 @@ async function reassignReplicas(
   { id, plan }: { readonly id: number; readonly plan: ReassignmentPlan }
 ): Promise<void> {
   // An earlier run may have started some of the reassignments.
-  const leaving = state.moves.filter(({ removing }) => removing.includes(id))
-  if (plan.moves.length + leaving.length === 0) return
+  const ongoingRemovals = state.moves.filter(({ removing }) => removing.includes(id))
+  if (plan.moves.length + ongoingRemovals.length === 0) return
   await submitReassignments(cluster, plan.moves)
-  const lost = offlinePartitionsOn(state, id)
+  const offlinePartitions = offlinePartitionsOn(state, id)
   const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
   // The controller elects no empty replica while a registered broker may return with the records.
-  if (lost.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
-  if (lost.length > 0) await electLeaders(cluster, lost, { isUnclean: true })
-  const started = [...plan.moves, ...leaving]
-  const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
-  const awaited = started.filter(each => !pending.has(partitionName(each)))
-  await awaitReassignments(cluster, awaited, options.notify)
-  const count = (await readReassignments(cluster)).filter(each => pending.has(partitionName(each))).length
+  if (offlinePartitions.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
+  if (offlinePartitions.length > 0) await electLeaders(cluster, offlinePartitions, { isUnclean: true })
+  const reassignments = [...plan.moves, ...ongoingRemovals]
+  const blockedPartitions =
+    isLive || otherDownBrokers(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
+  const unblockedReassignments = reassignments.filter(each => !blockedPartitions.has(partitionName(each)))
+  await awaitReassignments(cluster, unblockedReassignments, options.notify)
+  const count = (await readReassignments(cluster)).filter(each => blockedPartitions.has(partitionName(each))).length
   if (count === 0) return
-  const what = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
-  options.notify(`${what}; see \`streambus cluster status\``)
+  const problem = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
+  options.notify(`${problem}; see \`streambus cluster status\``)
 }
 
 /**
@@ -160,9 +168,11 @@ async function reassignReplicas(
  */
 async function blockedByDownBrokers(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
   const state = await readClusterState(cluster)
-  const down = othersDown(state, id).map(broker => broker.id)
-  const pending = finalAssignment(state).filter(({ replicas }) => replicas.some(replica => down.includes(replica)))
-  return new Set(pending.map(partitionName))
+  const downIds = otherDownBrokers(state, id).map(broker => broker.id)
+  const blockedPartitions = finalAssignment(state).filter(({ replicas }) =>
+    replicas.some(replica => downIds.includes(replica))
+  )
+  return new Set(blockedPartitions.map(partitionName))
 }
 
 /** False if the broker received new partitions in the meantime. */
@@ -171,10 +181,10 @@ async function unregister(
   { brokers }: ClusterState,
   { id, isLast }: { readonly id: number; readonly isLast: boolean }
 ): Promise<boolean> {
-  const { id: other } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
+  const { id: otherId } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
   // Use another broker: this one shuts down when it is unregistered.
   const response = await cluster.retry(async () =>
-    (await cluster.node(other)).send(unregisterBrokerApi, { brokerId: id })
+    (await cluster.node(otherId)).send(unregisterBrokerApi, { brokerId: id })
   )
   if (response.errorCode === Errors.BROKER_ID_NOT_REGISTERED.code) return true
   if (response.errorCode === Errors.INVALID_REQUEST.code && !isLast) return false
@@ -184,9 +194,9 @@ async function unregister(
 
 /** Stopping the broker while it is still a voter could cost the quorum its majority. */
 async function awaitVoterRemoval(options: DecommissionOptions, cluster: ClusterClient, id: number): Promise<void> {
-  const untilMs = cluster.clock.monotonicMs() + VOTER_REMOVAL_TIMEOUT_MS
+  const deadlineMs = cluster.clock.monotonicMs() + VOTER_REMOVAL_TIMEOUT_MS
   while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {
-    if (cluster.clock.monotonicMs() > untilMs) {
+    if (cluster.clock.monotonicMs() > deadlineMs) {
       const remedy = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
       return options.notify(`broker ${id} is still a voter in the metadata quorum: ${remedy}`)
     }

@@ -4,7 +4,7 @@ import { type ClusterState, type OfflineReplica, type PartitionState, partitionN
 import { type ClusterFinding, lostQuorumFinding } from './quorum.ts'
 
 const NAMES_MAX = 5
-/** Tolerates one broker failure while another is down for an upgrade. */
+/** Three replicas tolerate one broker failure while another broker is down for an upgrade. */
 const RECOMMENDED_REPLICAS = 3
 
 /** The most severe finding first; empty if the cluster is healthy. */
@@ -27,73 +27,78 @@ export function topicsOnOneBroker({ partitions }: Pick<ClusterState, 'partitions
 
 function offlinePartitionFindings(state: ClusterState): ClusterFinding[] {
   const { partitions, brokers } = state
-  const last = new Set(offlineSoleIsrReplicas(state).map(partitionName))
-  const leaderless = partitions.filter(partition => partition.leader < 0 && !last.has(partitionName(partition)))
-  if (leaderless.length === 0) return []
-  const up = new Set(brokers.filter(({ isThere }) => isThere).map(({ id }) => id))
-  const missing = [...new Set(leaderless.flatMap(({ replicas }) => replicas))]
-    .filter(id => !up.has(id))
+  const unreadablePartitions = new Set(offlineSoleIsrReplicas(state).map(partitionName))
+  const offlinePartitions = partitions.filter(
+    partition => partition.leader < 0 && !unreadablePartitions.has(partitionName(partition))
+  )
+  if (offlinePartitions.length === 0) return []
+  const liveIds = new Set(brokers.filter(({ isThere }) => isThere).map(({ id }) => id))
+  const downBrokers = [...new Set(offlinePartitions.flatMap(({ replicas }) => replicas))]
+    .filter(id => !liveIds.has(id))
     .map(id => ({ id }))
-  const problem = `${counted(leaderless.length, 'partition')} offline: ${abbreviatedList(leaderless.map(partitionName))}`
-  const start = missing.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(missing)}`
-  const otherwise =
+  const problem = `${counted(offlinePartitions.length, 'partition')} offline: ${abbreviatedList(offlinePartitions.map(partitionName))}`
+  const startRemedy =
+    downBrokers.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(downBrokers)}`
+  const fallbackRemedy =
     'if their data is permanently lost, `streambus cluster elect --unclean` elects an out-of-sync replica'
-  return [{ problem, wayOut: `${start}; ${otherwise}` }]
+  return [{ problem, wayOut: `${startRemedy}; ${fallbackRemedy}` }]
 }
 
 /** Corrupt or missing replicas that are the only ISR member, so that no other replica can take over. */
 export function offlineSoleIsrReplicas({ offlineReplicas = [], partitions }: ClusterState): readonly OfflineReplica[] {
-  const singleIsr = partitions.filter(({ inSync, replicas: all }) => inSync.length === 1 && all.length > 1)
-  const brokers = new Map(singleIsr.map(partition => [partitionName(partition), partition.inSync[0]]))
+  const singleIsrPartitions = partitions.filter(
+    ({ inSync, replicas: replicaIds }) => inSync.length === 1 && replicaIds.length > 1
+  )
+  const brokers = new Map(singleIsrPartitions.map(partition => [partitionName(partition), partition.inSync[0]]))
   return offlineReplicas.filter(replica => brokers.get(partitionName(replica)) === replica.broker)
 }
 
 function unreadableFindings(state: ClusterState): ClusterFinding[] {
-  return [...Map.groupBy(offlineSoleIsrReplicas(state), ({ broker }) => broker)].map(([id, own]) => {
-    const problem = `${counted(own.length, 'partition')} cannot be read: ${abbreviatedList(own.map(partitionName))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
+  return [...Map.groupBy(offlineSoleIsrReplicas(state), ({ broker }) => broker)].map(([id, replicas]) => {
+    const problem = `${counted(replicas.length, 'partition')} cannot be read: ${abbreviatedList(replicas.map(partitionName))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
     return { problem, wayOut: diskRecoveryRemedy(id) }
   })
 }
 
 /** A broker of an earlier release stays the leader while it is live, so it must stop before an unclean election. */
 export function diskRecoveryRemedy(id: number): string {
-  const otherwise = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
-  return `restore the disk of broker ${id} and restart it; ${otherwise}`
+  const fallbackRemedy = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
+  return `restore the disk of broker ${id} and restart it; ${fallbackRemedy}`
 }
 
 function corruptionFindings(state: ClusterState): ClusterFinding[] {
-  const last = offlineSoleIsrReplicas(state)
-  const replicas = (state.offlineReplicas ?? []).filter(replica => !last.includes(replica))
+  const soleIsrReplicas = offlineSoleIsrReplicas(state)
+  const replicas = (state.offlineReplicas ?? []).filter(replica => !soleIsrReplicas.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
-    const own = replicas.filter(({ broker }) => broker === id).map(partitionName)
-    const problem = `broker ${id} has corrupt records in ${counted(own.length, 'partition')}: ${abbreviatedList(own)}`
-    const otherwise = 'if that does not finish, no other replica is in sync: start those brokers'
+    const partitionNames = replicas.filter(({ broker }) => broker === id).map(partitionName)
+    const problem = `broker ${id} has corrupt records in ${counted(partitionNames.length, 'partition')}: ${abbreviatedList(partitionNames)}`
+    const fallbackRemedy = 'if that does not finish, no other replica is in sync: start those brokers'
     return {
       problem,
-      wayOut: `check its disk; it resyncs these replicas from other brokers automatically; ${otherwise}`
+      wayOut: `check its disk; it resyncs these replicas from other brokers automatically; ${fallbackRemedy}`
     }
   })
 }
 
 function downBrokerFindings({ brokers, partitions, quorum }: ClusterState): ClusterFinding[] {
-  const known = new Set(brokers.map(({ id }) => id))
-  const unregistered = new Set(partitions.flatMap(({ replicas }) => replicas).filter(id => !known.has(id)))
-  const down = brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)
+  const registeredIds = new Set(brokers.map(({ id }) => id))
+  const unregisteredIds = new Set(partitions.flatMap(({ replicas }) => replicas).filter(id => !registeredIds.has(id)))
+  const downIds = brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)
   const partitionsOn = (id: number): string =>
     counted(partitions.filter(({ replicas }) => replicas.includes(id)).length, 'partition')
   const members = [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map(({ id }) => id)
   // With its old data, a broker removed by cluster.voters.lost could form a second cluster with the other removed
   // voters.
-  const start = (id: number): string =>
+  const startRemedy = (id: number): string =>
     quorum === null || quorum.leaderId < 0 || members.includes(id)
       ? 'restart it'
       : 'restart it, with empty log.dirs if it was removed with cluster.voters.lost'
   return [
-    ...down.map(id => ({
+    ...downIds.map(id => ({
       problem: `broker ${id} is down, with replicas of ${partitionsOn(id)}`,
-      wayOut: `${start(id)}; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
+      wayOut: `${startRemedy(id)}; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
     })),
-    ...[...unregistered].map(id => ({
+    ...[...unregisteredIds].map(id => ({
       problem: `broker ${id} is no longer registered, but is still assigned replicas of ${partitionsOn(id)}`,
       wayOut: `\`streambus cluster leave ${id}\` reassigns them`
     }))
@@ -104,11 +109,11 @@ function quorumFindings({ quorum, brokers, unreachable = [] }: ClusterState): re
   if (quorum === null) return []
   if (quorum.leaderId < 0) return [lostQuorumFinding(quorum, unreachable)]
   // A voter that has left the cluster is removed from the quorum automatically.
-  const absentIds = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
-  const missing = quorum.voters.filter(({ id }) => absentIds.has(id))
-  const [only] = quorum.voters
-  if (quorum.voters.length === 1 && only !== undefined && brokers.length > 1) {
-    const problem = `broker ${only.id} is the only voter in the metadata quorum, so the controller cannot fail over, and losing its disk can lose acknowledged writes`
+  const downIds = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
+  const downVoters = quorum.voters.filter(({ id }) => downIds.has(id))
+  const [firstVoter] = quorum.voters
+  if (quorum.voters.length === 1 && firstVoter !== undefined && brokers.length > 1) {
+    const problem = `broker ${firstVoter.id} is the only voter in the metadata quorum, so the controller cannot fail over, and losing its disk can lose acknowledged writes`
     return [
       {
         problem,
@@ -117,23 +122,26 @@ function quorumFindings({ quorum, brokers, unreachable = [] }: ClusterState): re
       }
     ]
   }
-  const spare = Math.ceil(quorum.voters.length / 2) - 1 - missing.length
-  if (missing.length === 0 || spare > 0) return []
-  const problem = `${missing.length} of ${quorum.voters.length} voters down: one more failure loses the metadata quorum`
-  return [{ problem, wayOut: `start broker ${ids(missing)}` }]
+  const tolerableFailures = Math.ceil(quorum.voters.length / 2) - 1 - downVoters.length
+  if (downVoters.length === 0 || tolerableFailures > 0) return []
+  const problem = `${downVoters.length} of ${quorum.voters.length} voters down: one more failure loses the metadata quorum`
+  return [{ problem, wayOut: `start broker ${ids(downVoters)}` }]
 }
 
 /** Out-of-sync replicas on live brokers. Brokers that are down have their own finding. */
 function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): ClusterFinding[] {
-  const moving = new Set(moves.map(partitionName))
+  const reassigningPartitions = new Set(moves.map(partitionName))
   return brokers
     .filter(({ isThere }) => isThere)
     .flatMap(({ id }) => {
-      const isBehind = (each: PartitionState): boolean =>
-        each.leader >= 0 && each.replicas.includes(id) && !each.inSync.includes(id) && !moving.has(partitionName(each))
-      const lagging = partitions.filter(isBehind)
-      if (lagging.length === 0) return []
-      const problem = `broker ${id} is out of sync in ${counted(lagging.length, 'partition')}: ${abbreviatedList(lagging.map(partitionName))}`
+      const isOutOfSync = (each: PartitionState): boolean =>
+        each.leader >= 0 &&
+        each.replicas.includes(id) &&
+        !each.inSync.includes(id) &&
+        !reassigningPartitions.has(partitionName(each))
+      const laggingPartitions = partitions.filter(isOutOfSync)
+      if (laggingPartitions.length === 0) return []
+      const problem = `broker ${id} is out of sync in ${counted(laggingPartitions.length, 'partition')}: ${abbreviatedList(laggingPartitions.map(partitionName))}`
       return [
         { problem, wayOut: 'it catches up automatically; if this number does not decrease, check its log and disk' }
       ]
@@ -142,10 +150,10 @@ function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): Cluste
 
 function unreplicatedFindings(state: ClusterState): ClusterFinding[] {
   const liveCount = state.brokers.filter(({ isThere }) => isThere).length
-  const single = topicsOnOneBroker(state)
-  if (single.length === 0 || liveCount < 2) return []
-  const problem = `${counted(single.length, 'topic')} with replication factor 1 would be lost with one disk: ${abbreviatedList(single)}`
-  const names = single.length > NAMES_MAX ? '--all' : single.join(' ')
+  const unreplicatedTopics = topicsOnOneBroker(state)
+  if (unreplicatedTopics.length === 0 || liveCount < 2) return []
+  const problem = `${counted(unreplicatedTopics.length, 'topic')} with replication factor 1 would be lost with one disk: ${abbreviatedList(unreplicatedTopics)}`
+  const names = unreplicatedTopics.length > NAMES_MAX ? '--all' : unreplicatedTopics.join(' ')
   const count = Math.min(liveCount, RECOMMENDED_REPLICAS)
   return [{ problem, wayOut: `\`streambus cluster reassign ${names} --replicas ${count}\` adds replicas` }]
 }
@@ -155,6 +163,6 @@ function ids(members: readonly { readonly id: number }[]): string {
 }
 
 export function abbreviatedList(names: readonly string[]): string {
-  const more = names.length - NAMES_MAX
-  return `${names.slice(0, NAMES_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  const omittedCount = names.length - NAMES_MAX
+  return `${names.slice(0, NAMES_MAX).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
 }

@@ -39,15 +39,15 @@ export async function planElection(
   // These partitions have a live leader, so an election does not apply to them.
   const unreadable = isUnclean ? offlineSoleIsrReplicas(state).filter(isChosen) : []
   const names = new Set(unreadable.map(partitionName))
-  const selected = state.partitions
+  const selectedPartitions = state.partitions
     .filter(partition => isChosen(partition) && !names.has(partitionName(partition)))
     .filter(({ leader, replicas }) => (isUnclean ? leader < 0 : leader !== replicas[0]))
-  const isChecked = isUnclean && selected.length > 0
-  const problems = isChecked
-    ? await findEmptyCandidates(cluster, software, state.brokers, selected)
+  const checksCandidates = isUnclean && selectedPartitions.length > 0
+  const problems = checksCandidates
+    ? await findEmptyCandidates(cluster, software, state.brokers, selectedPartitions)
     : new Map<string, string>()
   const blocked = [...problems].map(([partition, problem]): ElectionResult => ({ partition, leader: -1, problem }))
-  const electable = selected.filter(partition => !problems.has(partitionName(partition)))
+  const electable = selectedPartitions.filter(partition => !problems.has(partitionName(partition)))
   return { electable, blocked, unreadable }
 }
 
@@ -57,7 +57,10 @@ export async function electLeaders(
   { isUnclean }: { readonly isUnclean: boolean }
 ): Promise<readonly ElectionResult[]> {
   const topics = Map.groupBy(electable, ({ topic }) => topic)
-  const topicPartitions = [...topics].map(([topic, own]) => ({ topic, partitions: own.map(({ index }) => index) }))
+  const topicPartitions = [...topics].map(([topic, partitionRefs]) => ({
+    topic,
+    partitions: partitionRefs.map(({ index }) => index)
+  }))
   const electionType = isUnclean ? UNCLEAN : PREFERRED
   const response = await cluster.sendToAny(electLeadersApi, { electionType, topicPartitions })
   check('election', response)
@@ -72,9 +75,9 @@ export async function electLeaders(
   )
 }
 
-type Result = ElectLeadersResponse['replicaElectionResults'][number]['partitionResult'][number]
+type PartitionResult = ElectLeadersResponse['replicaElectionResults'][number]['partitionResult'][number]
 
-function problemOf({ errorCode, errorMessage }: Result): string | null {
+function problemOf({ errorCode, errorMessage }: PartitionResult): string | null {
   const isDone = errorCode === Errors.NONE.code || errorCode === Errors.ELECTION_NOT_NEEDED.code
   return isDone ? null : (errorMessage ?? errorByCode(errorCode).message)
 }
@@ -90,13 +93,13 @@ async function findEmptyCandidates(
   cluster: ClusterClient,
   software: SoftwareIdentity,
   brokers: readonly BrokerState[],
-  offline: readonly PartitionState[]
+  offlinePartitions: readonly PartitionState[]
 ): Promise<ReadonlyMap<string, string>> {
   const problems = new Map<string, string>()
   const version = (await describeFeatures(cluster, software)).find(({ name }) => name === 'metadata.version')
   if (version?.minLevel !== FIRST_LEVEL || version.level >= LOG_COMPARISON_LEVEL) return problems
   const sizeOf = await readReplicaSizes(cluster, brokers)
-  for (const partition of offline) {
+  for (const partition of offlinePartitions) {
     const problem = emptyCandidateProblem(partition, brokers, sizeOf)
     if (problem !== null) problems.set(partitionName(partition), problem)
   }
@@ -109,18 +112,18 @@ function emptyCandidateProblem(
   brokers: readonly BrokerState[],
   sizeOf: ReplicaSizes
 ): string | null {
-  const registered = partition.replicas.flatMap(id => brokers.find(broker => broker.id === id) ?? [])
-  const candidate = registered.find(({ isThere }) => isThere)
+  const replicaBrokers = partition.replicas.flatMap(id => brokers.find(broker => broker.id === id) ?? [])
+  const candidate = replicaBrokers.find(({ isThere }) => isThere)
   if (candidate === undefined || sizeOf(partition, candidate.id) > 0) return null
   const risk = `below metadata.version ${LOG_COMPARISON_LEVEL}, broker ${candidate.id} would be elected although it reports no records`
-  const holder = registered.find(({ id }) => sizeOf(partition, id) > 0)
-  if (holder !== undefined) {
-    const raise = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
-    return `${risk}, and broker ${holder.id} has some: ${raise}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
+  const brokerWithRecords = replicaBrokers.find(({ id }) => sizeOf(partition, id) > 0)
+  if (brokerWithRecords !== undefined) {
+    const upgradeRemedy = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
+    return `${risk}, and broker ${brokerWithRecords.id} has some: ${upgradeRemedy}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
   }
-  const unreported = registered
+  const unreportedIds = replicaBrokers
     .filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0)
     .map(({ id }) => id)
-  if (unreported.length === 0) return null
-  return `${risk}, and broker ${unreported.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
+  if (unreportedIds.length === 0) return null
+  return `${risk}, and broker ${unreportedIds.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
 }

@@ -80,9 +80,9 @@ export async function updateFeatures(
   updates: readonly Pick<Feature, 'name' | 'level'>[],
   validateOnly: boolean
 ): Promise<string | null> {
-  const current = new Map((await describeFeatures(cluster, software)).map(({ name, level }) => [name, level]))
+  const currentLevels = new Map((await describeFeatures(cluster, software)).map(({ name, level }) => [name, level]))
   const featureUpdates = updates.map(({ name, level }) => {
-    const upgradeType = level < (current.get(name) ?? 0) ? SAFE_DOWNGRADE : UPGRADE
+    const upgradeType = level < (currentLevels.get(name) ?? 0) ? SAFE_DOWNGRADE : UPGRADE
     return { feature: name, maxVersionLevel: level, upgradeType }
   })
   const response = await viaController(cluster).send(updateFeaturesApi, { featureUpdates, validateOnly })

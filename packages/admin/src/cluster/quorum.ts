@@ -44,11 +44,11 @@ export async function readQuorum(cluster: ClusterClient): Promise<QuorumState | 
 }
 
 function stateOf({ leaderId, leaderEpoch, highWatermark, currentVoters, observers }: Partition): QuorumState {
-  const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? highWatermark
+  const leaderEndOffset = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? highWatermark
   const memberOf = (replica: Replica): QuorumMemberState => ({
     id: replica.replicaId,
     directoryId: replica.replicaDirectoryId,
-    behind: replica.logEndOffset < 0 ? null : Math.max(0, end - replica.logEndOffset),
+    behind: replica.logEndOffset < 0 ? null : Math.max(0, leaderEndOffset - replica.logEndOffset),
     heardMs: replica.lastFetchTimestamp,
     caughtUpMs: replica.lastCaughtUpTimestamp
   })
@@ -73,20 +73,21 @@ export interface ClusterFinding {
 /** Explains a quorum without a leader. `unreachable` lists the brokers that this client could not connect to. */
 export function lostQuorumFinding({ voters }: QuorumState, unreachable: readonly number[]): ClusterFinding {
   const ids = voters.map(({ id }) => id)
-  const down = ids.filter(id => unreachable.includes(id))
+  const downIds = ids.filter(id => unreachable.includes(id))
   const majority = Math.floor(ids.length / 2) + 1
-  const reachable = ids.length - down.length
-  if (reachable >= majority) {
+  const reachableCount = ids.length - downIds.length
+  if (reachableCount >= majority) {
     return {
-      problem: `no metadata quorum: voters ${ids.join(', ')} have not elected a controller, although ${reachable} are reachable from here`,
+      problem: `no metadata quorum: voters ${ids.join(', ')} have not elected a controller, although ${reachableCount} are reachable from here`,
       wayOut: "check the network between the brokers (cluster.listener) and the brokers' logs"
     }
   }
-  const start = down.length === majority - reachable ? 'broker' : `at least ${majority - reachable} of brokers`
-  const lost = voters.map(({ directoryId }) => directoryId).join(',')
+  const brokersPhrase =
+    downIds.length === majority - reachableCount ? 'broker' : `at least ${majority - reachableCount} of brokers`
+  const directoryIds = voters.map(({ directoryId }) => directoryId).join(',')
   return {
-    problem: `no metadata quorum: ${reachable} of ${ids.length} voters reachable, ${majority} required (unreachable: broker ${down.join(', ')}), so topics, settings and leaders cannot change`,
-    wayOut: `start ${start} ${down.join(', ')}; if they are permanently lost, restart a surviving broker with --set cluster.voters.lost=${lost}`
+    problem: `no metadata quorum: ${reachableCount} of ${ids.length} voters reachable, ${majority} required (unreachable: broker ${downIds.join(', ')}), so topics, settings and leaders cannot change`,
+    wayOut: `start ${brokersPhrase} ${downIds.join(', ')}; if they are permanently lost, restart a surviving broker with --set cluster.voters.lost=${directoryIds}`
   }
 }
 

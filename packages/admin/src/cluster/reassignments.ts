@@ -48,17 +48,17 @@ export type ReassignmentOutcome =
 /** Validates a reassignment request and computes the new replicas of each partition that changes. */
 export function planAssignment(state: Assignment, request: ChangeArguments['reassign']): ReassignmentOutcome {
   const { topics, brokers: targetIds, replicationFactor } = request
-  const live = state.brokers.filter(({ isThere }) => isThere)
-  const liveIds = live.map(({ id }) => id)
+  const liveBrokers = state.brokers.filter(({ isThere }) => isThere)
+  const liveIds = liveBrokers.map(({ id }) => id)
   const position = targetIds?.findIndex(id => !liveIds.includes(id)) ?? -1
   if (position >= 0) return { kind: 'target-not-live', position, liveIds }
   const names = new Set(topics)
   const isChosen = ({ topic }: HeldPartition): boolean => names.size === 0 || names.has(topic)
   // Without this check, the replicas of a broker that is only restarting would be moved.
-  const holders = new Set(state.partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
-  const down = state.brokers.find(({ id, isThere }) => !isThere && holders.has(id))
-  if (targetIds === null && down !== undefined) return { kind: 'replica-down', brokerId: down.id }
-  const brokers = candidatesOf(live.filter(({ id }) => targetIds?.includes(id) ?? true))
+  const replicaBrokerIds = new Set(state.partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
+  const downBroker = state.brokers.find(({ id, isThere }) => !isThere && replicaBrokerIds.has(id))
+  if (targetIds === null && downBroker !== undefined) return { kind: 'replica-down', brokerId: downBroker.id }
+  const brokers = candidatesOf(liveBrokers.filter(({ id }) => targetIds?.includes(id) ?? true))
   if ((replicationFactor ?? 1) > brokers.length) return { kind: 'too-few-brokers', brokerCount: brokers.length }
   const isSpread = replicationFactor === null && targetIds === null
   const moves = planReplicas({ partitions: finalAssignment(state), isChosen, brokers, replicationFactor, isSpread })
@@ -78,17 +78,17 @@ export async function withBytesToCopy(
   const sizes = await readReplicaSizes(cluster, state.brokers)
   let bytes = 0
   for (const move of moves) {
-    const added = move.target.filter(id => !move.replicas.includes(id)).length
-    bytes += added * largestReplicaSize(sizes, move, move.replicas)
+    const addedCount = move.target.filter(id => !move.replicas.includes(id)).length
+    bytes += addedCount * largestReplicaSize(sizes, move, move.replicas)
   }
   return { moves, bytes }
 }
 
 /** The assignment after all current reassignments complete. */
 export function finalAssignment({ partitions, moves }: Omit<Assignment, 'brokers'>): readonly HeldPartition[] {
-  const leaving = new Map(moves.map(move => [partitionName(move), move.removing]))
+  const removalsByPartition = new Map(moves.map(move => [partitionName(move), move.removing]))
   return partitions.map(partition => {
-    const removing = leaving.get(partitionName(partition)) ?? []
+    const removing = removalsByPartition.get(partitionName(partition)) ?? []
     return { ...partition, replicas: partition.replicas.filter(id => !removing.includes(id)) }
   })
 }
@@ -110,9 +110,9 @@ export async function alterReassignments(
   targets: readonly ReassignmentTarget[],
   options: { readonly timeoutMs?: number } = {}
 ): Promise<{ response: AlterPartitionReassignmentsResponse; failures: PartitionFailure[] }> {
-  const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, own]) => ({
+  const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, topicTargets]) => ({
     name,
-    partitions: own.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))
+    partitions: topicTargets.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))
   }))
   const response = await sender.send(alterPartitionReassignmentsApi, { topics, ...options })
   const results = response.responses.flatMap(({ name, partitions }) =>
@@ -126,8 +126,8 @@ export async function submitReassignments(
   cluster: ClusterClient,
   targets: readonly ReassignmentTarget[]
 ): Promise<void> {
-  for (let at = 0; at < targets.length; at += PARTITIONS_PER_REQUEST) {
-    const batch = targets.slice(at, at + PARTITIONS_PER_REQUEST)
+  for (let start = 0; start < targets.length; start += PARTITIONS_PER_REQUEST) {
+    const batch = targets.slice(start, start + PARTITIONS_PER_REQUEST)
     const { response, failures } = await alterReassignments(viaAnyBroker(cluster), batch)
     check('reassignments', response)
     for (const failure of failures) check(`partition ${failure.name}`, failure)
@@ -149,11 +149,13 @@ export async function awaitReassignments(
   const names = new Set(partitions.map(partitionName))
   let reportedMs = cluster.clock.monotonicMs()
   for (;;) {
-    const left = (await readReassignments(cluster)).filter(move => names.has(partitionName(move)))
-    if (left.length === 0) return
+    const ongoingReassignments = (await readReassignments(cluster)).filter(move => names.has(partitionName(move)))
+    if (ongoingReassignments.length === 0) return
     if (cluster.clock.monotonicMs() - reportedMs >= PROGRESS_INTERVAL_MS) {
       reportedMs = cluster.clock.monotonicMs()
-      onProgress(`reassigned so far: ${names.size - left.length} of ${counted(names.size, 'partition')}`)
+      onProgress(
+        `reassigned so far: ${names.size - ongoingReassignments.length} of ${counted(names.size, 'partition')}`
+      )
     }
     await sleep(cluster.clock, POLL_MS)
   }
@@ -165,10 +167,10 @@ export function fractionCopied({ partitions }: ClusterState, sizes: ReplicaSizes
   const { replicas = [] } = partitions.find(each => each.topic === move.topic && each.index === move.index) ?? {}
   const fullSize = largestReplicaSize(sizes, move, replicas)
   if (fullSize === 0) return 1
-  const copied = move.adding.reduce((sum, id) => sum + Math.min(fullSize, sizes(move, id)), 0)
-  return copied / (fullSize * move.adding.length)
+  const copiedBytes = move.adding.reduce((sum, id) => sum + Math.min(fullSize, sizes(move, id)), 0)
+  return copiedBytes / (fullSize * move.adding.length)
 }
 
 function largestReplicaSize(sizes: ReplicaSizes, partition: PartitionRef, brokers: readonly number[]): number {
-  return brokers.reduce((most, id) => Math.max(most, sizes(partition, id)), 0)
+  return brokers.reduce((max, id) => Math.max(max, sizes(partition, id)), 0)
 }

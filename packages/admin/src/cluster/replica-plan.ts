@@ -30,7 +30,7 @@ export interface ReplicaPlanOptions {
   readonly isSpread: boolean
 }
 
-interface Draft {
+interface DraftAssignment {
   readonly partition: HeldPartition
   readonly target: number[]
 }
@@ -39,7 +39,9 @@ interface Draft {
 export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   const { partitions, isChosen, isSpread } = options
   const planner = new Planner(options)
-  const drafts = partitions.filter(isChosen).map((partition): Draft => ({ partition, target: planner.fit(partition) }))
+  const drafts = partitions
+    .filter(isChosen)
+    .map((partition): DraftAssignment => ({ partition, target: planner.fit(partition) }))
   while (isSpread && drafts.map(draft => planner.rebalance(draft)).includes(true));
   const moves = drafts.filter(draft => isSpread || isChanged(draft))
   // For a partition that is reassigned anyway, changing the preferred leader costs nothing.
@@ -47,65 +49,66 @@ export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   return moves.filter(isChanged).map(({ partition, target }) => ({ ...partition, target }))
 }
 
-function isChanged({ partition: { replicas }, target }: Draft): boolean {
+function isChanged({ partition: { replicas }, target }: DraftAssignment): boolean {
   return replicas.length !== target.length || replicas.some((nodeId, i) => nodeId !== target[i])
 }
 
 class Planner {
   readonly #brokers: ReadonlyMap<number, Candidate>
-  readonly #down: ReadonlyMap<number, Candidate>
+  readonly #downBrokers: ReadonlyMap<number, Candidate>
   readonly #replicationFactor: number | null
   /** Replica counts by broker. */
-  readonly #loads: Counts = new Map()
+  readonly #replicaCounts: Counts = new Map()
   /** Preferred leader counts by broker. */
   readonly #leaderCounts: Counts = new Map()
 
   constructor({ partitions, brokers, down = [], replicationFactor }: ReplicaPlanOptions) {
-    this.#down = new Map(down.map(broker => [broker.nodeId, broker]))
+    this.#downBrokers = new Map(down.map(broker => [broker.nodeId, broker]))
     this.#brokers = new Map(brokers.map(broker => [broker.nodeId, broker]))
     this.#replicationFactor = replicationFactor
     for (const { topic, replicas } of partitions) {
-      for (const nodeId of replicas) this.#count(topic, nodeId, 1)
+      for (const nodeId of replicas) this.#countReplica(topic, nodeId, 1)
       this.#countLeader(topic, replicas[0], 1)
     }
   }
 
   /** Returns a replica list of the wanted size on the allowed brokers. */
   fit({ topic, replicas }: HeldPartition): number[] {
-    const downCount = replicas.filter(nodeId => this.#down.has(nodeId)).length
+    const downCount = replicas.filter(nodeId => this.#downBrokers.has(nodeId)).length
     const replicaCount = Math.min(this.#replicationFactor ?? replicas.length, this.#brokers.size + downCount)
-    const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#down.has(nodeId))
-    for (const nodeId of replicas) if (!target.includes(nodeId)) this.#count(topic, nodeId, -1)
+    const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#downBrokers.has(nodeId))
+    for (const nodeId of replicas) if (!target.includes(nodeId)) this.#countReplica(topic, nodeId, -1)
     while (target.length > replicaCount) {
-      const rest = target
+      const followersByCost = target
         .slice(1)
         .toSorted((a, b) => this.#placementCost(topic, target, a) - this.#placementCost(topic, target, b))
-      const dropped = rest.at(-1) as number
-      target.splice(target.indexOf(dropped), 1)
-      this.#count(topic, dropped, -1)
+      const droppedId = followersByCost.at(-1) as number
+      target.splice(target.indexOf(droppedId), 1)
+      this.#countReplica(topic, droppedId, -1)
     }
     while (target.length < replicaCount) {
-      const [added] = this.#others(topic, target) as [number]
-      target.push(added)
-      this.#count(topic, added, 1)
+      const [addedId] = this.#rankedCandidates(topic, target) as [number]
+      target.push(addedId)
+      this.#countReplica(topic, addedId, 1)
     }
     this.#countLeader(topic, replicas[0], -1)
     this.#countLeader(topic, target[0], 1)
     return target
   }
 
-  /** Moves one replica to a broker that has fewer. False: no move improves the balance. */
-  rebalance({ partition: { topic }, target }: Draft): boolean {
+  /** Moves one replica to a broker with fewer replicas. Returns false if no move improves the balance. */
+  rebalance({ partition: { topic }, target }: DraftAssignment): boolean {
     for (const from of target) {
-      const stay = target.filter(nodeId => nodeId !== from)
-      const [to] = this.#others(topic, stay).filter(nodeId => nodeId !== from)
-      if (to === undefined || this.#sharesRack(stay, to) > this.#sharesRack(stay, from)) continue
-      const total = this.#load('', from) - this.#load('', to)
-      const own = this.#load(topic, from) - this.#load(topic, to)
+      const remainingReplicas = target.filter(nodeId => nodeId !== from)
+      const [to] = this.#rankedCandidates(topic, remainingReplicas).filter(nodeId => nodeId !== from)
+      if (to === undefined || this.#sharesRack(remainingReplicas, to) > this.#sharesRack(remainingReplicas, from))
+        continue
+      const totalGap = this.#replicaCount('', from) - this.#replicaCount('', to)
+      const topicGap = this.#replicaCount(topic, from) - this.#replicaCount(topic, to)
       // Each step narrows the gap in the totals, or else in the topic's counts, so the loop terminates.
-      if (!((total > 1 && own > 0) || (total > 0 && own > 1))) continue
-      this.#count(topic, from, -1)
-      this.#count(topic, to, 1)
+      if (!((totalGap > 1 && topicGap > 0) || (totalGap > 0 && topicGap > 1))) continue
+      this.#countReplica(topic, from, -1)
+      this.#countReplica(topic, to, 1)
       if (target[0] === from) {
         this.#countLeader(topic, from, -1)
         this.#countLeader(topic, to, 1)
@@ -119,69 +122,72 @@ class Planner {
   /**
    * Prefers another replica as leader if its broker leads fewer of the topic's partitions, or fewer in total on a tie.
    */
-  balanceLeader({ partition: { topic }, target }: Draft): void {
-    const [first] = target as [number]
-    const [best] = target.toSorted((a, b) => this.#compareLeaderCounts(topic, a, b)) as [number]
-    const own = valueIn(this.#leaderCounts, topic, first) - valueIn(this.#leaderCounts, topic, best)
-    const total = valueIn(this.#leaderCounts, '', first) - valueIn(this.#leaderCounts, '', best)
-    if (own < 1 || (own === 1 && total < 2)) return
-    target.splice(target.indexOf(best), 1)
-    target.unshift(best)
-    this.#countLeader(topic, first, -1)
-    this.#countLeader(topic, best, 1)
+  balanceLeader({ partition: { topic }, target }: DraftAssignment): void {
+    const [preferredLeader] = target as [number]
+    const [bestLeader] = target.toSorted((a, b) => this.#compareLeaderCounts(topic, a, b)) as [number]
+    const topicGap =
+      countOf(this.#leaderCounts, topic, preferredLeader) - countOf(this.#leaderCounts, topic, bestLeader)
+    const totalGap = countOf(this.#leaderCounts, '', preferredLeader) - countOf(this.#leaderCounts, '', bestLeader)
+    if (topicGap < 1 || (topicGap === 1 && totalGap < 2)) return
+    target.splice(target.indexOf(bestLeader), 1)
+    target.unshift(bestLeader)
+    this.#countLeader(topic, preferredLeader, -1)
+    this.#countLeader(topic, bestLeader, 1)
   }
 
-  #compareLeaderCounts(topic: string, one: number, other: number): number {
-    const [inTopic, inTotal] = [topic, ''].map(
-      key => valueIn(this.#leaderCounts, key, one) - valueIn(this.#leaderCounts, key, other)
+  #compareLeaderCounts(topic: string, nodeId: number, otherId: number): number {
+    const [topicGap, totalGap] = [topic, ''].map(
+      key => countOf(this.#leaderCounts, key, nodeId) - countOf(this.#leaderCounts, key, otherId)
     ) as [number, number]
-    return inTopic === 0 ? inTotal : inTopic
+    return topicGap === 0 ? totalGap : topicGap
   }
 
   /** The brokers without a replica of the partition, best first. */
-  #others(topic: string, target: readonly number[]): number[] {
-    const others = [...this.#brokers.keys()].filter(nodeId => !target.includes(nodeId))
-    return others.toSorted(
+  #rankedCandidates(topic: string, target: readonly number[]): number[] {
+    const candidateIds = [...this.#brokers.keys()].filter(nodeId => !target.includes(nodeId))
+    return candidateIds.toSorted(
       (a, b) => this.#placementCost(topic, target, a) - this.#placementCost(topic, target, b) || a - b
     )
   }
 
   /** Lower is better: first a different rack, then few replicas of the topic, then few replicas in total. */
   #placementCost(topic: string, target: readonly number[], nodeId: number): number {
-    return this.#sharesRack(target, nodeId) * 1e12 + this.#load(topic, nodeId) * 1e6 + this.#load('', nodeId)
+    return (
+      this.#sharesRack(target, nodeId) * 1e12 + this.#replicaCount(topic, nodeId) * 1e6 + this.#replicaCount('', nodeId)
+    )
   }
 
   /** Returns 1 if another replica is in the broker's rack, and 0 otherwise. */
   #sharesRack(target: readonly number[], nodeId: number): 0 | 1 {
-    const rackOf = (id: number): string | null => (this.#brokers.get(id) ?? this.#down.get(id))?.rack ?? null
+    const rackOf = (id: number): string | null => (this.#brokers.get(id) ?? this.#downBrokers.get(id))?.rack ?? null
     const rack = rackOf(nodeId)
-    const isSame = (other: number): boolean => other !== nodeId && rackOf(other) === rack
-    return rack !== null && target.some(isSame) ? 1 : 0
+    const isInSameRack = (otherId: number): boolean => otherId !== nodeId && rackOf(otherId) === rack
+    return rack !== null && target.some(isInSameRack) ? 1 : 0
   }
 
-  #load(topic: string, nodeId: number): number {
-    return valueIn(this.#loads, topic, nodeId)
+  #replicaCount(topic: string, nodeId: number): number {
+    return countOf(this.#replicaCounts, topic, nodeId)
   }
 
-  #count(topic: string, nodeId: number, by: number): void {
-    addTo(this.#loads, topic, nodeId, by)
+  #countReplica(topic: string, nodeId: number, delta: number): void {
+    addCount(this.#replicaCounts, topic, nodeId, delta)
   }
 
-  #countLeader(topic: string, nodeId: number | undefined, by: number): void {
-    if (nodeId !== undefined) addTo(this.#leaderCounts, topic, nodeId, by)
+  #countLeader(topic: string, nodeId: number | undefined, delta: number): void {
+    if (nodeId !== undefined) addCount(this.#leaderCounts, topic, nodeId, delta)
   }
 }
 
 /** A count per broker for each topic, and under '' for all topics. */
 type Counts = Map<string, Map<number, number>>
 
-function valueIn(counts: Counts, topic: string, nodeId: number): number {
+function countOf(counts: Counts, topic: string, nodeId: number): number {
   return counts.get(topic)?.get(nodeId) ?? 0
 }
 
-function addTo(counts: Counts, topic: string, nodeId: number, by: number): void {
+function addCount(counts: Counts, topic: string, nodeId: number, delta: number): void {
   for (const key of ['', topic]) {
     const byBroker = counts.get(key) ?? new Map<number, number>()
-    counts.set(key, byBroker.set(nodeId, (byBroker.get(nodeId) ?? 0) + by))
+    counts.set(key, byBroker.set(nodeId, (byBroker.get(nodeId) ?? 0) + delta))
   }
 }

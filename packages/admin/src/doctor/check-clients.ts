@@ -13,19 +13,19 @@ const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
 
 /** Checks connected client versions against known problems, and reports unsupported requests. */
 export function checkClients({ admin }: DoctorFacts): Finding[] {
-  const now = admin?.metrics.value?.after
-  if (!now) return [withoutMetrics(CHECK)]
-  const connected = (now.scrape.get('streambus_client_software_connections') ?? [])
+  const metrics = admin?.metrics.value?.after
+  if (!metrics) return [withoutMetrics(CHECK)]
+  const clients = (metrics.scrape.get('streambus_client_software_connections') ?? [])
     .filter(({ labels, value }) => value > 0 && labels['name'] !== '')
     .map(({ labels, value }) => ({ name: labels['name'] ?? '', version: labels['version'] ?? '', connections: value }))
-  const behaviors = behaviorsOf(now)
-  const found = [
-    ...connected.flatMap(client => checkSoftware(client, behaviors)),
-    ...checkUnidentifiedClients(now),
-    ...checkUnsupportedRequests(now)
+  const behaviors = behaviorsOf(metrics)
+  const findings = [
+    ...clients.flatMap(client => checkSoftware(client, behaviors)),
+    ...checkUnidentifiedClients(metrics),
+    ...checkUnsupportedRequests(metrics)
   ]
-  if (found.length > 0) return found
-  const names = connected.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
+  if (findings.length > 0) return findings
+  const names = clients.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
   return [
     ok(CHECK, names.length === 0 ? 'no client reports its software name' : `no known problems in ${listed(names)}`)
   ]
@@ -49,32 +49,32 @@ function checkSoftware(
   )
 }
 
-function behaviorsOf(now: TimedScrape): ReadonlySet<ClientBehavior> {
+function behaviorsOf(metrics: TimedScrape): ReadonlySet<ClientBehavior> {
   const behaviors = new Set<ClientBehavior>()
-  if (requests(now, 'InitProducerId') > 0) behaviors.add('idempotence')
-  if (requests(now, 'ConsumerGroupHeartbeat') > 0) behaviors.add('consumer-protocol')
-  if (parseErrorCount(now, 'unsupported_version') > 0) behaviors.add('unsupported-version')
+  if (requestCount(metrics, 'InitProducerId') > 0) behaviors.add('idempotence')
+  if (requestCount(metrics, 'ConsumerGroupHeartbeat') > 0) behaviors.add('consumer-protocol')
+  if (parseErrorCount(metrics, 'unsupported_version') > 0) behaviors.add('unsupported-version')
   return behaviors
 }
 
 /** KafkaJS and old clients report no software name, so their problems are inferred from other metrics. */
-function checkUnidentifiedClients(now: TimedScrape): Finding[] {
-  const nameless = requests(now, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
-  if (nameless === 0) return []
-  const found: Finding[] = []
-  const codecs = (now.scrape.get('streambus_produce_batches_total') ?? [])
+function checkUnidentifiedClients(metrics: TimedScrape): Finding[] {
+  const namelessRequests = requestCount(metrics, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
+  if (namelessRequests === 0) return []
+  const findings: Finding[] = []
+  const codecs = (metrics.scrape.get('streambus_produce_batches_total') ?? [])
     .filter(({ labels, value }) => value > 0 && NEEDS_CODEC.has(labels['codec'] ?? ''))
     .map(({ labels }) => labels['codec'] ?? '')
   if (codecs.length > 0) {
-    const what = `some clients report no software name and may be KafkaJS, which needs an extra codec to read the batches compressed with ${codecs.join(', ')} (tulios/kafkajs#1475)`
-    found.push(warning(CHECK, what, 'register the codecs in KafkaJS, or set compression.type=gzip'))
+    const message = `some clients report no software name and may be KafkaJS, which needs an extra codec to read the batches compressed with ${codecs.join(', ')} (tulios/kafkajs#1475)`
+    findings.push(warning(CHECK, message, 'register the codecs in KafkaJS, or set compression.type=gzip'))
   }
-  const outOfOrder = gauge(now, 'streambus_producer_out_of_order_total') ?? 0
-  if (outOfOrder > 0) {
-    const what = `${formatCount(outOfOrder)} batches arrived out of order, and some clients report no software name: idempotent KafkaJS producers before 2.0.0 cause this when they send concurrently (tulios/kafkajs#598)`
-    found.push(warning(CHECK, what, 'upgrade KafkaJS to 2.0.0 or later'))
+  const outOfOrderCount = gauge(metrics, 'streambus_producer_out_of_order_total') ?? 0
+  if (outOfOrderCount > 0) {
+    const message = `${formatCount(outOfOrderCount)} batches arrived out of order, and some clients report no software name: idempotent KafkaJS producers before 2.0.0 cause this when they send concurrently (tulios/kafkajs#598)`
+    findings.push(warning(CHECK, message, 'upgrade KafkaJS to 2.0.0 or later'))
   }
-  return found
+  return findings
 }
 
 const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
@@ -87,26 +87,31 @@ const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: str
 }
 
 /** Reports the malformed and unsupported requests since the broker started. */
-function checkUnsupportedRequests(now: TimedScrape): Finding[] {
-  const found = Object.entries(PARSE_ERRORS).flatMap(([reason, [what, wayOut]]) => {
-    const count = parseErrorCount(now, reason)
-    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${what}`, wayOut)]
+function checkUnsupportedRequests(metrics: TimedScrape): Finding[] {
+  const findings = Object.entries(PARSE_ERRORS).flatMap(([reason, [message, remedy]]) => {
+    const count = parseErrorCount(metrics, reason)
+    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${message}`, remedy)]
   })
-  const tooLong = gauge(now, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
-  if (tooLong === 0) return found
-  const what = `${formatCount(tooLong)} connections since startup were closed for an invalid frame size`
+  const frameSizeErrors =
+    gauge(metrics, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
+  if (frameSizeErrors === 0) return findings
+  const what = `${formatCount(frameSizeErrors)} connections since startup were closed for an invalid frame size`
   return [
-    ...found,
+    ...findings,
     warning(CHECK, what, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
   ]
 }
 
-function requests(now: TimedScrape, api: string, matchesVersion: (version: number) => boolean = () => true): number {
-  const matching = (labels: Readonly<Record<string, string>>): boolean =>
+function requestCount(
+  metrics: TimedScrape,
+  api: string,
+  matchesVersion: (version: number) => boolean = () => true
+): number {
+  const labelFilter = (labels: Readonly<Record<string, string>>): boolean =>
     labels['api'] === api && matchesVersion(Number(labels['version']))
-  return gauge(now, 'streambus_request_versions_total', matching) ?? 0
+  return gauge(metrics, 'streambus_request_versions_total', labelFilter) ?? 0
 }
 
-function parseErrorCount(now: TimedScrape, reason: string): number {
-  return gauge(now, 'streambus_request_parse_errors_total', labels => labels['reason'] === reason) ?? 0
+function parseErrorCount(metrics: TimedScrape, reason: string): number {
+  return gauge(metrics, 'streambus_request_parse_errors_total', labels => labels['reason'] === reason) ?? 0
 }

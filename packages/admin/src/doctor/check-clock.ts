@@ -9,8 +9,8 @@ const WARN_MS = 1_000
 const FAIL_MS = 60_000
 /** The resolution of the broker's timestamp. */
 const RESOLUTION_MS = 1_000
-const STEPS = 'streambus_retention_clock_steps_total'
-const SYNCHRONIZE = 'synchronize both clocks (chrony, systemd-timesyncd)'
+const CLOCK_STEPS_METRIC = 'streambus_retention_clock_steps_total'
+const SYNCHRONIZE_REMEDY = 'synchronize both clocks (chrony, systemd-timesyncd)'
 
 /** Checks clock skew, and clock steps that the broker has detected. */
 export function checkClock({ admin }: DoctorFacts): Finding[] {
@@ -24,50 +24,55 @@ export function checkClock({ admin }: DoctorFacts): Finding[] {
  * timestamp's resolution counts as 0. Null if the timestamp is invalid.
  */
 export function clockSkewMs({ timestamp, sentMs, receivedMs }: HealthFacts): number | null {
-  const from = Date.parse(timestamp)
-  if (Number.isNaN(from)) return null
-  const least = from - receivedMs
-  const most = from + RESOLUTION_MS - sentMs
-  if (least > 0) return least
-  return most < 0 ? most : 0
+  const brokerTimeMs = Date.parse(timestamp)
+  if (Number.isNaN(brokerTimeMs)) return null
+  const minSkewMs = brokerTimeMs - receivedMs
+  const maxSkewMs = brokerTimeMs + RESOLUTION_MS - sentMs
+  if (minSkewMs > 0) return minSkewMs
+  return maxSkewMs < 0 ? maxSkewMs : 0
 }
 
 function checkSkew(health: HealthFacts): Finding {
-  const offset = clockSkewMs(health)
-  if (offset === null) return skipped(CHECK, `the broker's timestamp is invalid: '${health.timestamp}'`)
-  const size = Math.abs(offset)
-  if (size <= WARN_MS)
+  const skewMs = clockSkewMs(health)
+  if (skewMs === null) return skipped(CHECK, `the broker's timestamp is invalid: '${health.timestamp}'`)
+  const absoluteSkewMs = Math.abs(skewMs)
+  if (absoluteSkewMs <= WARN_MS)
     return ok(CHECK, `clock skew between the broker and this machine is below ${formatSeconds(WARN_MS)}`)
-  const found = `the broker's clock is ${formatSeconds(size)} ${offset > 0 ? 'ahead of' : 'behind'} this machine's (expected within ${formatSeconds(WARN_MS)})`
-  return (size > FAIL_MS ? failed : warning)(CHECK, `${found}: retention and timestamps depend on it`, SYNCHRONIZE)
+  const message = `the broker's clock is ${formatSeconds(absoluteSkewMs)} ${skewMs > 0 ? 'ahead of' : 'behind'} this machine's (expected within ${formatSeconds(WARN_MS)})`
+  return (absoluteSkewMs > FAIL_MS ? failed : warning)(
+    CHECK,
+    `${message}: retention and timestamps depend on it`,
+    SYNCHRONIZE_REMEDY
+  )
 }
 
 function checkSteps(admin: DoctorFacts['admin']): Finding[] {
-  const now = admin?.metrics.value?.after
-  if (!now) return []
-  const found: Finding[] = []
-  const behind = gauge(now, 'streambus_retention_clock_behind_seconds') ?? 0
-  const steps = gauge(now, STEPS, ({ direction }) => direction !== 'off') ?? 0
-  const wasOff = (gauge(now, STEPS, ({ direction }) => direction === 'off') ?? 0) > 0
-  if (behind > 0 && wasOff && steps === 0) {
-    const passed = `by its clock, the broker was down for ${formatDuration(behind * 1000)}`
-    found.push(ok(CHECK, `${passed}: retention accepts the new time after log.retention.clock.patience.ms`))
-  } else if (behind > 0) {
-    const ahead = formatSeconds(behind * 1000)
-    const what =
+  const metrics = admin?.metrics.value?.after
+  if (!metrics) return []
+  const findings: Finding[] = []
+  const behindSeconds = gauge(metrics, 'streambus_retention_clock_behind_seconds') ?? 0
+  const steps = gauge(metrics, CLOCK_STEPS_METRIC, ({ direction }) => direction !== 'off') ?? 0
+  const hadDowntime = (gauge(metrics, CLOCK_STEPS_METRIC, ({ direction }) => direction === 'off') ?? 0) > 0
+  if (behindSeconds > 0 && hadDowntime && steps === 0) {
+    const downtimeText = `by its clock, the broker was down for ${formatDuration(behindSeconds * 1000)}`
+    findings.push(ok(CHECK, `${downtimeText}: retention accepts the new time after log.retention.clock.patience.ms`))
+  } else if (behindSeconds > 0) {
+    const skewText = formatSeconds(behindSeconds * 1000)
+    const message =
       steps > 0
-        ? `the broker's clock jumped ahead by ${ahead}; retention ignores the jump until it persists`
-        : `the broker's clock is ${ahead} ahead of the other brokers'; retention uses their time`
-    const wayOut = 'correct it before log.retention.clock.patience.ms expires, or records will be deleted early'
-    found.push(warning(CHECK, what, steps > 0 ? wayOut : SYNCHRONIZE))
+        ? `the broker's clock jumped ahead by ${skewText}; retention ignores the jump until it persists`
+        : `the broker's clock is ${skewText} ahead of the other brokers'; retention uses their time`
+    const remedy = 'correct it before log.retention.clock.patience.ms expires, or records will be deleted early'
+    findings.push(warning(CHECK, message, steps > 0 ? remedy : SYNCHRONIZE_REMEDY))
   }
-  if (steps > 0) found.push(warning(CHECK, `the broker's clock stepped ${steps} times since startup`, SYNCHRONIZE))
-  const rejected = gauge(now, 'streambus_invalid_records_total', ({ reason }) => reason === 'timestamp') ?? 0
-  if (rejected > 0) {
-    const what = `${rejected} batches were rejected since startup for invalid timestamps (log.message.timestamp.*.max.ms)`
-    found.push(
-      warning(CHECK, what, "check the producers' clocks: their timestamps are in the future or too far in the past")
+  if (steps > 0)
+    findings.push(warning(CHECK, `the broker's clock stepped ${steps} times since startup`, SYNCHRONIZE_REMEDY))
+  const rejectedBatches = gauge(metrics, 'streambus_invalid_records_total', ({ reason }) => reason === 'timestamp') ?? 0
+  if (rejectedBatches > 0) {
+    const message = `${rejectedBatches} batches were rejected since startup for invalid timestamps (log.message.timestamp.*.max.ms)`
+    findings.push(
+      warning(CHECK, message, "check the producers' clocks: their timestamps are in the future or too far in the past")
     )
   }
-  return found
+  return findings
 }

@@ -10,49 +10,55 @@ const AUTHORIZER = 'authorizer.class.name'
 
 /** Checks the configuration file, if given, and every broker's effective settings. */
 export function checkConfig({ file, brokers }: DoctorFacts): Finding[] {
-  const ofFile = file === null ? [] : checkFile(file, brokers)
-  const ofBrokers = brokers.flatMap(checkBroker)
-  const found = [...ofFile, ...ofBrokers, ...checkAuthorizers(brokers)]
-  return found.length > 0 ? found : [skipped(CHECK, 'no broker responds, and --config is not given')]
+  const fileFindings = file === null ? [] : checkFile(file, brokers)
+  const brokerFindings = brokers.flatMap(checkBroker)
+  const findings = [...fileFindings, ...brokerFindings, ...checkAuthorizers(brokers)]
+  return findings.length > 0 ? findings : [skipped(CHECK, 'no broker responds, and --config is not given')]
 }
 
 function checkBroker({ id, settings }: BrokerFacts): Finding[] {
   if (settings === null) return []
-  const where = `broker ${id}`
+  const source = `broker ${id}`
   // The advertised-listener check reports which broker responded instead.
-  if (settings.error !== null) return [skipped(CHECK, `${where}: DescribeConfigs failed: ${settings.error.message}`)]
-  return checkSettings(where, settings.value)
+  if (settings.error !== null) return [skipped(CHECK, `${source}: DescribeConfigs failed: ${settings.error.message}`)]
+  return checkSettings(source, settings.value)
 }
 
-/** `reported` lists the findings that were already reported for the running broker. */
-function checkSettings(where: string, settings: Settings, reported: readonly UnsafeSetting[] = []): Finding[] {
-  const unsafe = findUnsafeSettings(settings).filter(({ found }) => !reported.some(setting => setting.found === found))
-  if (unsafe.length === 0 && reported.length > 0) return []
-  if (unsafe.length === 0) return [ok(CHECK, `${where}: none of its ${settings.size} settings is unsafe`)]
-  return unsafe.map(({ state, found, wayOut }) => {
-    return (state === 'failed' ? failed : warning)(CHECK, `${where}: ${found}`, wayOut)
+/** Omits `reportedSettings`, which were already reported for the running broker. */
+function checkSettings(source: string, settings: Settings, reportedSettings: readonly UnsafeSetting[] = []): Finding[] {
+  const unsafeSettings = findUnsafeSettings(settings).filter(
+    ({ found }) => !reportedSettings.some(setting => setting.found === found)
+  )
+  if (unsafeSettings.length === 0 && reportedSettings.length > 0) return []
+  if (unsafeSettings.length === 0) return [ok(CHECK, `${source}: none of its ${settings.size} settings is unsafe`)]
+  return unsafeSettings.map(({ state, found, wayOut }) => {
+    return (state === 'failed' ? failed : warning)(CHECK, `${source}: ${found}`, wayOut)
   })
 }
 
 /** ACLs are cluster-wide, but each broker's own setting decides whether it enforces them. */
 function checkAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
-  const known = brokers.filter(({ settings }) => settings?.value)
-  const hasOne = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER) ?? '') !== ''
-  const model = known.find(hasOne)
-  if (model === undefined) return []
-  return known
-    .filter(broker => !hasOne(broker))
+  const describedBrokers = brokers.filter(({ settings }) => settings?.value)
+  const hasAuthorizer = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER) ?? '') !== ''
+  const enforcingBroker = describedBrokers.find(hasAuthorizer)
+  if (enforcingBroker === undefined) return []
+  return describedBrokers
+    .filter(broker => !hasAuthorizer(broker))
     .map(({ id }) => {
-      const found = `broker ${id} has no ${AUTHORIZER}, unlike broker ${model.id}: ACLs are not enforced for the partitions that broker ${id} leads`
-      return warning(CHECK, found, `restart broker ${id} with the authorizer settings of broker ${model.id}`)
+      const message = `broker ${id} has no ${AUTHORIZER}, unlike broker ${enforcingBroker.id}: ACLs are not enforced for the partitions that broker ${id} leads`
+      return warning(
+        CHECK,
+        message,
+        `restart broker ${id} with the authorizer settings of broker ${enforcingBroker.id}`
+      )
     })
 }
 
 function checkFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[]): Finding[] {
   if (config.error !== null) return problemsOf(config.error).map(problem => fileProblem(path, problem))
-  const running = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
+  const brokerSettings = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
   return [
-    ...checkSettings(path, settingsOf(config.value), running ? findUnsafeSettings(running) : []),
+    ...checkSettings(path, settingsOf(config.value), brokerSettings ? findUnsafeSettings(brokerSettings) : []),
     ...compare(path, config.value, brokers)
   ]
 }
@@ -64,32 +70,36 @@ function problemsOf(error: Error & { readonly problems?: readonly string[] }): r
 
 /** The problem text includes its remedy, if there is one. */
 function fileProblem(path: string, problem: string): Finding {
-  const named = problem.includes(path) ? problem : `${path}: ${problem}`
-  return failed(CHECK, named, 'correct it: a broker cannot start with this file')
+  const message = problem.includes(path) ? problem : `${path}: ${problem}`
+  return failed(CHECK, message, 'correct it: a broker cannot start with this file')
 }
 
 /** Compares the file with the running broker that has its node.id. */
 function compare(path: string, config: Config, brokers: readonly BrokerFacts[]): Finding[] {
   const id = config.values['node.id']
-  const running = brokers.find(broker => broker.id === id)?.settings?.value
-  if (!running) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
+  const brokerSettings = brokers.find(broker => broker.id === id)?.settings?.value
+  if (!brokerSettings) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
   const settings = settingsOf(config)
-  const differing = [...config.sources.keys()].flatMap(name => {
-    const [configured, effective] = [settings.get(name), running.get(name)]
-    if (configured === undefined || effective === undefined || isSame(configured, effective)) return []
-    const found = `${name} is ${configured} in ${path}, but ${effective} on broker ${id}`
+  const mismatches = [...config.sources.keys()].flatMap(name => {
+    const [fileValue, effectiveValue] = [settings.get(name), brokerSettings.get(name)]
+    if (fileValue === undefined || effectiveValue === undefined || isSame(fileValue, effectiveValue)) return []
+    const message = `${name} is ${fileValue} in ${path}, but ${effectiveValue} on broker ${id}`
     return [
-      warning(CHECK, found, 'restart the broker with this file, or find the override with `streambus config describe`')
+      warning(
+        CHECK,
+        message,
+        'restart the broker with this file, or find the override with `streambus config describe`'
+      )
     ]
   })
-  return differing.length > 0 ? differing : [ok(CHECK, `the settings of broker ${id} match ${path}`)]
+  return mismatches.length > 0 ? mismatches : [ok(CHECK, `the settings of broker ${id} match ${path}`)]
 }
 
 function isSame(a: string, b: string): boolean {
   return a === b || (a !== '' && b !== '' && Number(a) === Number(b))
 }
 
-/** Formatted like DescribeConfigs; unset settings are omitted. */
+/** The file's settings, formatted as in a DescribeConfigs response. Unset settings are omitted. */
 function settingsOf({ values }: Config): Settings {
   const entries = Object.entries(values).filter(([, value]) => value !== null && value !== undefined)
   return new Map(entries.map(([name, value]) => [name, textOf(value)]))
@@ -106,28 +116,30 @@ export function checkTopics({ metadata }: DoctorFacts): Finding[] {
   const topics = metadata?.value?.topics
   if (topics === undefined) return [skipped(TOPICS_CHECK, 'metadata is unavailable')]
   if (topics.error !== null) return [skipped(TOPICS_CHECK, `DescribeConfigs failed: ${topics.error.message}`)]
-  const found = topics.value.flatMap(checkTopic)
-  return found.length > 0 ? found : [ok(TOPICS_CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
+  const findings = topics.value.flatMap(checkTopic)
+  return findings.length > 0
+    ? findings
+    : [ok(TOPICS_CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
 }
 
 function checkTopic({ name, replicas, settings }: TopicFacts): Finding[] {
-  const found: Finding[] = []
-  const least = Number(settings.get('min.insync.replicas') ?? 1)
-  if (least > replicas) {
-    const what = `${name}: min.insync.replicas=${least} with ${replicas} replicas: it is capped at ${replicas}`
-    found.push(
-      warning(TOPICS_CHECK, what, `add replicas with \`streambus cluster reassign ${name} --replicas ${least}\``)
+  const findings: Finding[] = []
+  const minIsr = Number(settings.get('min.insync.replicas') ?? 1)
+  if (minIsr > replicas) {
+    const message = `${name}: min.insync.replicas=${minIsr} with ${replicas} replicas: it is capped at ${replicas}`
+    findings.push(
+      warning(TOPICS_CHECK, message, `add replicas with \`streambus cluster reassign ${name} --replicas ${minIsr}\``)
     )
   }
   if (settings.get('flush.policy') === 'os') {
-    const what = `${name}: flush.policy=os: acks=all is acknowledged before fsync`
-    found.push(warning(TOPICS_CHECK, what, 'set it to synced, unless you accept losing records on power loss'))
+    const message = `${name}: flush.policy=os: acks=all is acknowledged before fsync`
+    findings.push(warning(TOPICS_CHECK, message, 'set it to synced, unless you accept losing records on power loss'))
   }
-  const isDeleted = (settings.get('cleanup.policy') ?? 'delete').includes('delete')
-  const none = ['retention.ms', 'retention.bytes'].find(key => settings.get(key) === '0')
-  if (isDeleted && none !== undefined) {
-    const what = `${name}: ${none}=0: records are deleted as soon as their segment rolls`
-    found.push(warning(TOPICS_CHECK, what, 'set it to the retention you need; -1 means unlimited'))
+  const hasDeletePolicy = (settings.get('cleanup.policy') ?? 'delete').includes('delete')
+  const zeroSetting = ['retention.ms', 'retention.bytes'].find(key => settings.get(key) === '0')
+  if (hasDeletePolicy && zeroSetting !== undefined) {
+    const message = `${name}: ${zeroSetting}=0: records are deleted as soon as their segment rolls`
+    findings.push(warning(TOPICS_CHECK, message, 'set it to the retention you need; -1 means unlimited'))
   }
-  return found
+  return findings
 }

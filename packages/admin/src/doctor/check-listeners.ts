@@ -29,30 +29,34 @@ interface Cluster {
 
 function checkBroker(broker: BrokerFacts, cluster: Cluster): Finding {
   const { id, address, latency } = broker
-  const advertises = `broker ${id} advertises ${formatAddress(address)}`
-  if (isWildcard(address.host)) return failed(CHECK, `${advertises}, which is a wildcard address`, ADVERTISE_REMEDY)
-  const duplicate = cluster.brokers.find(other => other.id !== id && isSame(other.address, address))
+  const messagePrefix = `broker ${id} advertises ${formatAddress(address)}`
+  if (isWildcard(address.host)) return failed(CHECK, `${messagePrefix}, which is a wildcard address`, ADVERTISE_REMEDY)
+  const duplicate = cluster.brokers.find(other => other.id !== id && isSameAddress(other.address, address))
   if (duplicate !== undefined)
-    return failed(CHECK, `${advertises}, and so does broker ${duplicate.id}`, `${ADVERTISE_REMEDY}, unique per broker`)
+    return failed(
+      CHECK,
+      `${messagePrefix}, and so does broker ${duplicate.id}`,
+      `${ADVERTISE_REMEDY}, unique per broker`
+    )
   if (isLoopback(address.host) && cluster.isRemote) {
-    return failed(CHECK, `${advertises}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
+    return failed(CHECK, `${messagePrefix}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
   }
   if (latency.error !== null && broker.isFenced === true) {
-    const wayOut = `restart it; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
-    return failed(CHECK, `broker ${id} is down`, wayOut)
+    const remedy = `restart it; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
+    return failed(CHECK, `broker ${id} is down`, remedy)
   }
   if (latency.error !== null) {
     const { found } = diagnoseConnection(latency.error, broker)
     return failed(
       CHECK,
-      `${advertises}, which ${found}`,
+      `${messagePrefix}, which ${found}`,
       `${ADVERTISE_REMEDY}; clients can bootstrap, but cannot produce or consume`
     )
   }
   return (
-    checkIdentity(broker, cluster, advertises) ??
-    checkLoopback(broker, advertises) ??
-    ok(CHECK, `${advertises}, reachable from here`)
+    checkIdentity(broker, cluster, messagePrefix) ??
+    checkLoopback(broker, messagePrefix) ??
+    ok(CHECK, `${messagePrefix}, reachable from here`)
   )
 }
 
@@ -60,31 +64,36 @@ function checkBroker(broker: BrokerFacts, cluster: Cluster): Finding {
 function checkIdentity(
   { id, identity, settings }: BrokerFacts,
   { clusterId }: Cluster,
-  advertises: string
+  messagePrefix: string
 ): Finding | null {
-  const found = identity?.value
-  if (found && clusterId !== null && found.clusterId !== null && found.clusterId !== clusterId) {
+  const reportedIdentity = identity?.value
+  if (
+    reportedIdentity &&
+    clusterId !== null &&
+    reportedIdentity.clusterId !== null &&
+    reportedIdentity.clusterId !== clusterId
+  ) {
     return failed(
       CHECK,
-      `${advertises}, but a broker of another cluster (${found.clusterId}) responds there`,
+      `${messagePrefix}, but a broker of another cluster (${reportedIdentity.clusterId}) responds there`,
       ADVERTISE_REMEDY
     )
   }
-  if (found && !found.ids.includes(id))
-    return failed(CHECK, `${advertises}, but the broker that responds there does not list it`, ADVERTISE_REMEDY)
+  if (reportedIdentity && !reportedIdentity.ids.includes(id))
+    return failed(CHECK, `${messagePrefix}, but the broker that responds there does not list it`, ADVERTISE_REMEDY)
   // Only a broker itself describes its settings.
   const errorMessage = settings?.error?.message ?? ''
   if (!errorMessage.includes('INVALID_REQUEST')) return null
-  return failed(CHECK, `${advertises}, but a different broker responds there: ${errorMessage}`, ADVERTISE_REMEDY)
+  return failed(CHECK, `${messagePrefix}, but a different broker responds there: ${errorMessage}`, ADVERTISE_REMEDY)
 }
 
 /** Warns about a broker that accepts remote connections but advertises loopback. */
-function checkLoopback({ address, settings }: BrokerFacts, advertises: string): Finding | null {
+function checkLoopback({ address, settings }: BrokerFacts, messagePrefix: string): Finding | null {
   if (!isLoopback(address.host)) return null
   const hosts = hostsAdvertisingLoopback(settings?.value ?? new Map())
   if (hosts.every(host => isLoopback(host))) return null
-  const found = `${advertises} although it listens on ${hosts.map(host => host || 'all interfaces').join(', ')}`
-  return warning(CHECK, `${found}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
+  const message = `${messagePrefix} although it listens on ${hosts.map(host => host || 'all interfaces').join(', ')}`
+  return warning(CHECK, `${message}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
 }
 
 /**
@@ -93,14 +102,17 @@ function checkLoopback({ address, settings }: BrokerFacts, advertises: string): 
  */
 function hostsAdvertisingLoopback(settings: Settings): string[] {
   const listeners = listenersOf(settings.get('listeners') ?? '')
-  const advertised = listenersOf(settings.get('advertised.listeners') ?? '')
+  const advertisedListeners = listenersOf(settings.get('advertised.listeners') ?? '')
   const isStreamBus = settings.has('admin.listener')
   return listeners
-    .filter(({ name }) => !isStreamBus || advertised.some(own => own.name === name && isLoopback(own.host)))
+    .filter(
+      ({ name }) =>
+        !isStreamBus || advertisedListeners.some(listener => listener.name === name && isLoopback(listener.host))
+    )
     .map(({ host }) => host)
 }
 
-function isSame(a: Address, b: Address): boolean {
+function isSameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port
 }
 

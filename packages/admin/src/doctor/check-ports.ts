@@ -33,9 +33,9 @@ export function diagnoseConnection(
   error: Error,
   { isTls }: Pick<KafkaPort, 'isTls'>
 ): { readonly found: string; readonly wayOut: string } {
-  const known = isTls ? FAILURES['tls-peer'] : error instanceof WireError ? FAILURES[error.failure] : undefined
-  if (known === undefined) return { found: `does not respond: ${error.message}`, wayOut: 'check the broker log' }
-  return { found: known[0], wayOut: known[1] }
+  const diagnosis = isTls ? FAILURES['tls-peer'] : error instanceof WireError ? FAILURES[error.failure] : undefined
+  if (diagnosis === undefined) return { found: `does not respond: ${error.message}`, wayOut: 'check the broker log' }
+  return { found: diagnosis[0], wayOut: diagnosis[1] }
 }
 
 /** Checks that every bootstrap address speaks Kafka. One failure among several is only a warning. */
@@ -43,51 +43,55 @@ export function checkBootstrap(ports: readonly KafkaPort[]): Finding[] {
   const isAnyReached = ports.some(({ latency }) => latency.error === null)
   return ports.map(port => {
     const { address, latency } = port
-    const where = formatAddress(address)
+    const endpoint = formatAddress(address)
     if (latency.error !== null) {
       const { found, wayOut } = diagnoseConnection(latency.error, port)
-      return (isAnyReached ? warning : failed)('kafka port', `${where} ${found}`, wayOut)
+      return (isAnyReached ? warning : failed)('kafka port', `${endpoint} ${found}`, wayOut)
     }
-    const took = `${Math.round(latency.value)} ms`
-    if (latency.value < SLOW_MS) return ok('kafka port', `${where} speaks Kafka, responded in ${took}`)
+    const latencyText = `${Math.round(latency.value)} ms`
+    if (latency.value < SLOW_MS) return ok('kafka port', `${endpoint} speaks Kafka, responded in ${latencyText}`)
     return warning(
       'kafka port',
-      `${where} speaks Kafka, but connecting and ApiVersions took ${took} (expected below ${SLOW_MS} ms)`,
+      `${endpoint} speaks Kafka, but connecting and ApiVersions took ${latencyText} (expected below ${SLOW_MS} ms)`,
       'check the event loop, CPU load and network'
     )
   })
 }
 
 /** Checks that the admin port responds, and reports the broker's health checks. */
-export function checkHealth(admin: AdminFacts | null, missing: string | null = null): Finding[] {
+export function checkHealth(admin: AdminFacts | null, missingReason: string | null = null): Finding[] {
   if (admin === null)
-    return [skipped('admin port', `it ${missing ?? 'is skipped'}; checks that require metrics are skipped`)]
-  const where = formatAddress(admin.address)
+    return [skipped('admin port', `it ${missingReason ?? 'is skipped'}; checks that require metrics are skipped`)]
+  const endpoint = formatAddress(admin.address)
   const { health, metrics } = admin
   if (health.error !== null) {
     return [
       failed(
         'admin port',
-        errorSummary(where, health.error),
+        errorSummary(endpoint, health.error),
         'set it with --admin HOST:PORT, or skip it with --admin none'
       )
     ]
   }
-  return [ok('admin port', `${where} responds`), ...checkScrape(where, metrics.error), ...healthFindings(health.value)]
+  return [
+    ok('admin port', `${endpoint} responds`),
+    ...checkScrape(endpoint, metrics.error),
+    ...healthFindings(health.value)
+  ]
 }
 
-function checkScrape(where: string, error: Error | null): Finding[] {
+function checkScrape(endpoint: string, error: Error | null): Finding[] {
   if (error === null) return []
-  const found = errorSummary(`${where}/metrics`, error)
+  const message = errorSummary(`${endpoint}/metrics`, error)
   if (error instanceof MetricsOffError)
-    return [skipped('metrics', found, 'set metrics.enabled=true and restart the broker')]
-  return [failed('admin port', found, 'check the broker log')]
+    return [skipped('metrics', message, 'set metrics.enabled=true and restart the broker')]
+  return [failed('admin port', message, 'check the broker log')]
 }
 
 function healthFindings({ status, checks }: HealthFacts): Finding[] {
-  const bad = checks.filter(check => check.status !== 'ok')
-  if (bad.length === 0) return [ok('health', `${status}: all ${checks.length} health checks pass`)]
-  return bad.map(({ name, status: state, message }) =>
+  const failingChecks = checks.filter(check => check.status !== 'ok')
+  if (failingChecks.length === 0) return [ok('health', `${status}: all ${checks.length} health checks pass`)]
+  return failingChecks.map(({ name, status: state, message }) =>
     findingWithState('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
       found: `${name} is in state ${state}: ${message === '' ? 'no reason given' : message}`,
       wayOut: 'check the broker log'
@@ -100,20 +104,22 @@ export function checkAdminIdentity({ admin, metadata }: DoctorFacts): Finding[] 
   const cluster = metadata?.value
   const info = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
   if (!admin || !cluster || info === undefined) return []
-  const where = formatAddress(admin.address)
-  const wayOut = "pass this cluster's admin port with --admin: all metric-based checks describe that port's broker"
+  const endpoint = formatAddress(admin.address)
+  const remedy = "pass this cluster's admin port with --admin: all metric-based checks describe that port's broker"
   if (cluster.clusterId !== null && info['cluster_id'] !== cluster.clusterId) {
-    const found = `${where} belongs to cluster ${info['cluster_id']}, but --bootstrap to cluster ${cluster.clusterId}`
-    return [failed('admin port', found, wayOut)]
+    const message = `${endpoint} belongs to cluster ${info['cluster_id']}, but --bootstrap to cluster ${cluster.clusterId}`
+    return [failed('admin port', message, remedy)]
   }
   if (cluster.brokers.some(({ id }) => String(id) === info['broker_id'])) return []
-  return [failed('admin port', `${where} belongs to broker ${info['broker_id']}, which is not in the metadata`, wayOut)]
+  return [
+    failed('admin port', `${endpoint} belongs to broker ${info['broker_id']}, which is not in the metadata`, remedy)
+  ]
 }
 
 /** The error message without its remedy, naming the address once. */
-function errorSummary(where: string, { message }: Error): string {
+function errorSummary(endpoint: string, { message }: Error): string {
   const text = message.split('; ')[0] ?? message
-  return text.includes(where) ? text : `${where}: ${text}`
+  return text.includes(endpoint) ? text : `${endpoint}: ${text}`
 }
 
 /** Each port of the broker with its encryption and authentication. */
@@ -131,16 +137,16 @@ export function checkOpenPorts({ admin }: DoctorFacts): Finding[] {
   }
   return ports.map(port => {
     const { name, host, encryption, authentication } = port
-    const found = `${name} ${formatAddress(port)}, encryption: ${encryption}, authentication: ${authentication}`
-    if (authentication !== 'none' || isLoopback(host)) return ok('open port', found)
-    return warning('open port', found, 'require authentication, or restrict network access (docs/SECURITY.md)')
+    const message = `${name} ${formatAddress(port)}, encryption: ${encryption}, authentication: ${authentication}`
+    if (authentication !== 'none' || isLoopback(host)) return ok('open port', message)
+    return warning('open port', message, 'require authentication, or restrict network access (docs/SECURITY.md)')
   })
 }
 
 /** Notes that the checks of one process do not cover the other brokers. */
 export function checkScope({ admin, brokers }: DoctorFacts): Finding[] {
   if (admin === null || brokers.length < 2) return []
-  const found =
+  const message =
     'health, limits, event loop, requests, clock and clients are checked only for the broker of the admin port'
-  return [skipped('other brokers', found, 'run `streambus doctor --admin HOST:PORT` for each of them')]
+  return [skipped('other brokers', message, 'run `streambus doctor --admin HOST:PORT` for each of them')]
 }

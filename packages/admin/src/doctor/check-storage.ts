@@ -8,7 +8,7 @@ const CHECK = 'disk'
 /** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
 const WARN_SHARE_MAX = 0.15
 const REJECT_SHARE_MAX = 0.05
-/** The threshold for brokers without those settings, such as Apache Kafka. */
+/** The free-space warning threshold for brokers without `log.dir.free.*` settings, such as Apache Kafka. */
 const FREE_SHARE_MIN = 0.1
 const INODES_SHARE = { warning: 0.1, failed: 0.02 } as const
 const SYNC_SECONDS = { warning: 5, failed: 30 } as const
@@ -16,24 +16,24 @@ const FREE_SPACE_REMEDY = 'free disk space: shorten retention, delete topics, or
 
 /** Checks every broker's log directories, then the disk metrics of the admin port's broker. */
 export function checkDisks({ brokers, admin }: DoctorFacts): Finding[] {
-  const spaces = brokers.flatMap(broker => checkBroker(broker))
-  const now = admin?.metrics.value?.after
+  const directoryFindings = brokers.flatMap(broker => checkBroker(broker))
+  const metrics = admin?.metrics.value?.after
   const emptyAtStartup = (admin?.health.value?.newLogDirs ?? []).map(path =>
     ok(CHECK, `${path} was empty at startup: if it should contain data, its disk was not mounted`)
   )
-  const seen = spaces.length === 0 ? [skipped(CHECK, 'no broker responds')] : spaces
+  const spaceFindings = directoryFindings.length === 0 ? [skipped(CHECK, 'no broker responds')] : directoryFindings
   const paths = brokers.flatMap(({ logDirectories }) => logDirectories?.value?.map(({ path }) => path) ?? [])
-  return [...seen, ...emptyAtStartup, ...(now ? checkMetrics(withAbsolutePaths(now, paths)) : [])]
+  return [...spaceFindings, ...emptyAtStartup, ...(metrics ? checkMetrics(withAbsolutePaths(metrics, paths)) : [])]
 }
 
 /** Replaces the `log_dir` labels, which may be relative paths, with absolute ones. */
-function withAbsolutePaths(moment: TimedScrape, paths: readonly string[]): TimedScrape {
+function withAbsolutePaths(metrics: TimedScrape, paths: readonly string[]): TimedScrape {
   const absolutePathOf = (name: string): string => {
-    const [match, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
-    return /^([A-Za-z]:)?[\\/]/.test(name) || match === undefined || other !== undefined ? name : match
+    const [match, secondMatch] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
+    return /^([A-Za-z]:)?[\\/]/.test(name) || match === undefined || secondMatch !== undefined ? name : match
   }
   const scrape = new Map(
-    [...moment.scrape].map(([metric, samples]) => [
+    [...metrics.scrape].map(([metric, samples]) => [
       metric,
       samples.map(({ labels, value }) => {
         const { log_dir: name } = labels
@@ -41,7 +41,7 @@ function withAbsolutePaths(moment: TimedScrape, paths: readonly string[]): Timed
       })
     ])
   )
-  return { ...moment, scrape }
+  return { ...metrics, scrape }
 }
 
 function checkBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
@@ -54,49 +54,53 @@ function checkBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
   )
 }
 
-function checkSpace(where: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
+function checkSpace(location: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
   const { error, totalBytes, usableBytes } = directory
   if (error !== null) {
-    const wayOut = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
-    return failed(CHECK, `${where} is offline (${error})`, wayOut)
+    const remedy = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
+    return failed(CHECK, `${location} is offline (${error})`, remedy)
   }
-  if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${where}: the broker does not report free space`)
+  if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${location}: the broker does not report free space`)
   const { warnBelow, rejectBelow } = limitsOf(totalBytes, settings)
   const share = Math.round((usableBytes / totalBytes) * 100)
-  const found = `${where}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
+  const message = `${location}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
   if (usableBytes < rejectBelow) {
-    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(rejectBelow)}`, FREE_SPACE_REMEDY)
+    return failed(CHECK, `${message}: writes are rejected below ${formatBytes(rejectBelow)}`, FREE_SPACE_REMEDY)
   }
   if (usableBytes < warnBelow) {
     const limit = rejectBelow > 0 ? `, and writes are rejected below ${formatBytes(rejectBelow)}` : ''
-    return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, FREE_SPACE_REMEDY)
+    return warning(CHECK, `${message}: expected above ${formatBytes(warnBelow)}${limit}`, FREE_SPACE_REMEDY)
   }
-  return ok(CHECK, found)
+  return ok(CHECK, message)
 }
 
 /** The free-space thresholds in bytes, below which the broker warns and rejects writes. */
 function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
-  const refuse = settings?.get('log.dir.free.refuse.bytes')
-  const warn = settings?.get('log.dir.free.warn.bytes')
-  if (refuse === undefined || warn === undefined) return { warnBelow: totalBytes * FREE_SHARE_MIN, rejectBelow: 0 }
-  const rejectBelow = Math.min(Number(refuse), totalBytes * REJECT_SHARE_MAX)
+  const rejectSetting = settings?.get('log.dir.free.refuse.bytes')
+  const warnSetting = settings?.get('log.dir.free.warn.bytes')
+  if (rejectSetting === undefined || warnSetting === undefined)
+    return { warnBelow: totalBytes * FREE_SHARE_MIN, rejectBelow: 0 }
+  const rejectBelow = Math.min(Number(rejectSetting), totalBytes * REJECT_SHARE_MAX)
   // Warn near the rejection threshold even with log.dir.free.warn.bytes=0.
-  return { rejectBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), rejectBelow * 1.5) }
+  return {
+    rejectBelow,
+    warnBelow: Math.max(Math.min(Number(warnSetting), totalBytes * WARN_SHARE_MAX), rejectBelow * 1.5)
+  }
 }
 
-function checkMetrics(now: TimedScrape): Finding[] {
+function checkMetrics(metrics: TimedScrape): Finding[] {
   return [
-    ...checkRejectedWrites(now),
-    ...checkSyncs(now),
-    ...checkInodes(now),
-    ...checkErrors(now),
-    ...checkCorruption(now)
+    ...checkRejectedWrites(metrics),
+    ...checkSyncs(metrics),
+    ...checkInodes(metrics),
+    ...checkErrors(metrics),
+    ...checkCorruption(metrics)
   ]
 }
 
 function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
-  const rejecting = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
-  return rejecting.map(({ labels }) =>
+  const rejectingDirs = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
+  return rejectingDirs.map(({ labels }) =>
     failed(
       CHECK,
       `writes to ${labels['log_dir']} are being rejected (reason ${labels['reason']})`,
@@ -106,33 +110,37 @@ function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
 }
 
 function checkSyncs({ scrape }: TimedScrape): Finding[] {
-  const running = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
-  const slow = running.filter(({ value }) => value >= SYNC_SECONDS.warning)
-  const wayOut = 'check the device and its other users (iostat, dmesg)'
-  const stuck = slow.map(({ labels, value }) => {
-    const found = `${labels['log_dir']}: an fsync has been running for ${value.toFixed(1)} s (expected below ${SYNC_SECONDS.warning} s)`
-    return (value >= SYNC_SECONDS.failed ? failed : warning)(CHECK, found, wayOut)
+  const runningFsyncs = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
+  const slowFsyncs = runningFsyncs.filter(({ value }) => value >= SYNC_SECONDS.warning)
+  const remedy = 'check the device and its other users (iostat, dmesg)'
+  const slowFindings = slowFsyncs.map(({ labels, value }) => {
+    const message = `${labels['log_dir']}: an fsync has been running for ${value.toFixed(1)} s (expected below ${SYNC_SECONDS.warning} s)`
+    return (value >= SYNC_SECONDS.failed ? failed : warning)(CHECK, message, remedy)
   })
-  const stalled = (scrape.get('streambus_log_dir_stalls_total') ?? []).filter(({ value }) => value > 0)
-  const past = stalled.map(({ labels, value }) =>
-    warning(CHECK, `${labels['log_dir']}: ${value} fsyncs exceeded log.dir.stall.warn.ms since startup`, wayOut)
+  const stallSamples = (scrape.get('streambus_log_dir_stalls_total') ?? []).filter(({ value }) => value > 0)
+  const stallFindings = stallSamples.map(({ labels, value }) =>
+    warning(CHECK, `${labels['log_dir']}: ${value} fsyncs exceeded log.dir.stall.warn.ms since startup`, remedy)
   )
-  return [...stuck, ...past]
+  return [...slowFindings, ...stallFindings]
 }
 
 function checkInodes({ scrape }: TimedScrape): Finding[] {
-  const free = new Map(
+  const freeInodesByDir = new Map(
     (scrape.get('streambus_log_dir_free_inodes') ?? []).map(({ labels, value }) => [labels['log_dir'], value])
   )
   return (scrape.get('streambus_log_dir_total_inodes') ?? []).flatMap(({ labels, value: total }) => {
-    const left = free.get(labels['log_dir'])
+    const freeInodes = freeInodesByDir.get(labels['log_dir'])
     // Filesystems that allocate inodes dynamically report 0.
-    if (left === undefined || !(total > 0)) return []
-    const found = `${labels['log_dir']}: ${left} of ${total} inodes free`
-    if (left >= total * INODES_SHARE.warning) return [ok(CHECK, found)]
-    const finding = left < total * INODES_SHARE.failed ? failed : warning
+    if (freeInodes === undefined || !(total > 0)) return []
+    const message = `${labels['log_dir']}: ${freeInodes} of ${total} inodes free`
+    if (freeInodes >= total * INODES_SHARE.warning) return [ok(CHECK, message)]
+    const finding = freeInodes < total * INODES_SHARE.failed ? failed : warning
     return [
-      finding(CHECK, `${found} (expected above 10 %)`, 'delete small files on that filesystem, or use larger segments')
+      finding(
+        CHECK,
+        `${message} (expected above 10 %)`,
+        'delete small files on that filesystem, or use larger segments'
+      )
     ]
   })
 }
@@ -148,44 +156,52 @@ function checkErrors({ scrape }: TimedScrape): Finding[] {
   )
 }
 
-function checkCorruption(now: TimedScrape): Finding[] {
-  const corruptions = gauge(now, 'streambus_log_corruptions_total') ?? 0
+function checkCorruption(metrics: TimedScrape): Finding[] {
+  const corruptions = gauge(metrics, 'streambus_log_corruptions_total') ?? 0
   if (corruptions === 0) return []
-  const wayOut =
+  const remedy =
     'the broker log names the files; run `streambus verify-log DIRECTORY` on the stopped broker for details'
-  return [warning(CHECK, `corruption was detected ${corruptions} times since startup`, wayOut)]
+  return [warning(CHECK, `corruption was detected ${corruptions} times since startup`, remedy)]
 }
 
 /** Reports offline and under-replicated partitions. */
 export function checkPartitions({ metadata, admin }: DoctorFacts): Finding[] {
   const partitions = metadata?.value?.partitions
   if (partitions === undefined) return [skipped('partitions', 'metadata is unavailable')]
-  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
-  const lagging = partitions.filter(({ inSync, replicas }) => inSync < replicas).map(({ name }) => name)
-  const now = admin?.metrics.value?.after
-  const offline = now ? (gauge(now, 'streambus_offline_partitions') ?? 0) : 0
-  const found: Finding[] = []
-  if (leaderless.length > 0) {
-    found.push(
-      failed('partitions', `offline (no leader): ${listed(leaderless)}`, 'start the brokers that host their replicas')
-    )
-  }
-  if (offline > 0) {
-    const wayOut = 'the broker log has the cause; corrupt files are quarantined, never deleted'
-    found.push(
+  const leaderlessNames = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
+  const underReplicatedNames = partitions.filter(({ inSync, replicas }) => inSync < replicas).map(({ name }) => name)
+  const metrics = admin?.metrics.value?.after
+  const offlineCount = metrics ? (gauge(metrics, 'streambus_offline_partitions') ?? 0) : 0
+  const findings: Finding[] = []
+  if (leaderlessNames.length > 0) {
+    findings.push(
       failed(
         'partitions',
-        `${offline} are offline on the broker: they are corrupt, or their directory is missing`,
-        wayOut
+        `offline (no leader): ${listed(leaderlessNames)}`,
+        'start the brokers that host their replicas'
       )
     )
   }
-  if (lagging.length > 0) {
-    found.push(
-      warning('partitions', `under-replicated: ${listed(lagging)}`, 'start or repair the brokers that are out of sync')
+  if (offlineCount > 0) {
+    const remedy = 'the broker log has the cause; corrupt files are quarantined, never deleted'
+    findings.push(
+      failed(
+        'partitions',
+        `${offlineCount} are offline on the broker: they are corrupt, or their directory is missing`,
+        remedy
+      )
     )
   }
-  return found.length > 0 ? found : [ok('partitions', `all ${partitions.length} have a leader and a full ISR`)]
+  if (underReplicatedNames.length > 0) {
+    findings.push(
+      warning(
+        'partitions',
+        `under-replicated: ${listed(underReplicatedNames)}`,
+        'start or repair the brokers that are out of sync'
+      )
+    )
+  }
+  return findings.length > 0 ? findings : [ok('partitions', `all ${partitions.length} have a leader and a full ISR`)]
 }
 
 const STORE_CHECK = 'object store'
@@ -204,19 +220,19 @@ export function checkRemote({ admin }: DoctorFacts): Finding[] {
 function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Finding[] {
   const findings = [...Map.groupBy(brokers, ({ state, problem }) => `${state} ${problem}`).values()].map(group => {
     const { state, problem } = group[0] as RemoteFacts['brokers'][number]
-    const brokerNames = named(group.map(({ id }) => id))
+    const brokerNames = brokerListText(group.map(({ id }) => id))
     if (state === 'usable') return ok(STORE_CHECK, `${url ?? 'the store'} passed the probe of ${brokerNames}`)
     if (state === 'checking')
       return skipped(STORE_CHECK, `the probe of ${brokerNames} has not finished`, 'run doctor again')
-    const found = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
+    const message = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
     // The metadata keeps the store's id after the URL has been removed on purpose.
-    if (state === 'unconfigured') return warning(STORE_CHECK, found, 'set remote.storage.url and restart the broker')
-    return failed(STORE_CHECK, found, STORE_REMEDY)
+    if (state === 'unconfigured') return warning(STORE_CHECK, message, 'set remote.storage.url and restart the broker')
+    return failed(STORE_CHECK, message, STORE_REMEDY)
   })
   if (missingBrokers.length === 0) return findings
-  return [...findings, skipped(STORE_CHECK, `${named(missingBrokers)} did not respond`)]
+  return [...findings, skipped(STORE_CHECK, `${brokerListText(missingBrokers)} did not respond`)]
 }
 
-function named(ids: readonly number[]): string {
+function brokerListText(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'broker' : 'brokers'} ${listed(ids.map(String))}`
 }

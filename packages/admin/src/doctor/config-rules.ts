@@ -2,7 +2,6 @@
 import { isLoopback } from '../monitoring/admin-http.ts'
 import type { Settings } from './facts.ts'
 
-/** An unsafe setting. */
 export interface UnsafeSetting {
   readonly state: 'warning' | 'failed'
   readonly found: string
@@ -10,7 +9,7 @@ export interface UnsafeSetting {
 }
 
 /** Security protocols that can authenticate clients. */
-const AUTHENTICATES = /^(SSL|SASL_.*)$/
+const AUTHENTICATING_PROTOCOLS = /^(SSL|SASL_.*)$/
 
 type Rule = (settings: Settings) => UnsafeSetting | null
 
@@ -20,7 +19,7 @@ const IDLE_MS_MIN = 9 * MINUTE_MS
 /** The default session.timeout.ms of Java and librdkafka. */
 const SESSION_MS = 45_000
 const DAY_MINUTES = 24 * 60
-const NEVER = '-1'
+const UNLIMITED = '-1'
 
 /** Rules that apply to both a file and a running broker. Missing settings are not checked. */
 const RULES: readonly Rule[] = [
@@ -30,7 +29,7 @@ const RULES: readonly Rule[] = [
   autoCreate,
   retention,
   replication,
-  sizes,
+  requestSizeLimits,
   warnIfEquals(
     'unclean.leader.election.enable',
     'true',
@@ -58,19 +57,18 @@ const RULES: readonly Rule[] = [
   ),
   temporaryDirectory,
   idleConnections,
-  sessions,
+  sessionTimeouts,
   offsetsRetention,
   lostDirectories
 ]
 
-/** All unsafe settings. */
 export function findUnsafeSettings(settings: Settings): UnsafeSetting[] {
-  return RULES.map(rule => rule(settings)).filter(unsafe => unsafe !== null)
+  return RULES.map(rule => rule(settings)).filter(finding => finding !== null)
 }
 
-function warnIfEquals(name: string, value: string, consequence: string, better: string): Rule {
+function warnIfEquals(name: string, value: string, consequence: string, recommendedValue: string): Rule {
   return settings =>
-    settings.get(name) === value ? warn(`${name}=${value}: ${consequence}`, `set it to ${better}`) : null
+    settings.get(name) === value ? warn(`${name}=${value}: ${consequence}`, `set it to ${recommendedValue}`) : null
 }
 
 function openListeners(settings: Settings): UnsafeSetting | null {
@@ -82,11 +80,11 @@ function openListeners(settings: Settings): UnsafeSetting | null {
     })
   )
   const isOpen = listenersOf(listeners).some(({ name, host }) => {
-    return !isLoopback(host) && !AUTHENTICATES.test(protocols.get(name) ?? name)
+    return !isLoopback(host) && !AUTHENTICATING_PROTOCOLS.test(protocols.get(name) ?? name)
   })
   if (!isOpen) return null
-  const found = `listeners=${listeners}: unauthenticated clients can read and write all data`
-  return warn(found, 'require authentication, or restrict network access (firewall, loopback)')
+  const message = `listeners=${listeners}: unauthenticated clients can read and write all data`
+  return warn(message, 'require authentication, or restrict network access (firewall, loopback)')
 }
 
 function openAdmin(settings: Settings): UnsafeSetting | null {
@@ -94,24 +92,25 @@ function openAdmin(settings: Settings): UnsafeSetting | null {
   const host = /^(?:https?:\/\/)?\[?(.*?)\]?:\d+\/?$/i.exec(listener)?.[1]
   const hasUsers = (settings.get('admin.users') ?? '') !== ''
   if (host === undefined || isLoopback(host) || hasUsers) return null
-  const found = `admin.listener=${listener}: unauthenticated clients can read metrics and use the admin API`
-  return warn(found, 'set admin.users, or restrict access to the monitoring network')
+  const message = `admin.listener=${listener}: unauthenticated clients can read metrics and use the admin API`
+  return warn(message, 'set admin.users, or restrict access to the monitoring network')
 }
 
 function flushPolicy(settings: Settings): UnsafeSetting | null {
   if (settings.get('log.flush.policy') !== 'os') return null
-  const everyMs = Number(settings.get('log.flush.interval.ms') ?? Number.POSITIVE_INFINITY)
-  const bound = everyMs < MINUTE_MS ? `up to ${everyMs} ms of writes` : 'up to 30 s of writes in the page cache'
-  const found = `log.flush.policy=os: acks=all is acknowledged before fsync, so a power loss can lose ${bound}`
-  return warn(found, 'set it to synced, unless you accept that loss')
+  const flushIntervalMs = Number(settings.get('log.flush.interval.ms') ?? Number.POSITIVE_INFINITY)
+  const lossText =
+    flushIntervalMs < MINUTE_MS ? `up to ${flushIntervalMs} ms of writes` : 'up to 30 s of writes in the page cache'
+  const message = `log.flush.policy=os: acks=all is acknowledged before fsync, so a power loss can lose ${lossText}`
+  return warn(message, 'set it to synced, unless you accept that loss')
 }
 
 /** Topic auto-creation is enabled by default, so it is reported only outside development. */
 function autoCreate(settings: Settings): UnsafeSetting | null {
   const environment = settings.get('environment') ?? 'development'
   if (settings.get('auto.create.topics.enable') !== 'true' || environment === 'development') return null
-  const found = `auto.create.topics.enable=true in environment ${environment}: a misspelled name creates a topic`
-  return warn(found, 'set it to false and create topics explicitly')
+  const message = `auto.create.topics.enable=true in environment ${environment}: a misspelled name creates a topic`
+  return warn(message, 'set it to false and create topics explicitly')
 }
 
 /** The first of the three settings that is set takes precedence, as in Kafka. */
@@ -120,8 +119,8 @@ function retention(settings: Settings): UnsafeSetting | null {
   const name = names.find(each => (settings.get(each) ?? '') !== '')
   const time = name === undefined ? null : settings.get(name)
   const bytes = settings.get('log.retention.bytes')
-  const isDeleted = (settings.get('log.cleanup.policy') ?? 'delete').includes('delete')
-  if (!isDeleted) return null
+  const hasDeletePolicy = (settings.get('log.cleanup.policy') ?? 'delete').includes('delete')
+  if (!hasDeletePolicy) return null
   if (time === '0')
     return warn(`${name}=0: records are deleted as soon as their segment rolls`, 'set it to the retention you need')
   if (bytes === '0') {
@@ -130,63 +129,69 @@ function retention(settings: Settings): UnsafeSetting | null {
       'set it to -1 for no limit'
     )
   }
-  if (time !== NEVER || bytes !== NEVER) return null
+  if (time !== UNLIMITED || bytes !== UNLIMITED) return null
   return warn(`${name}=-1 and log.retention.bytes=-1: topics grow until the disk is full`, 'set one of them')
 }
 
 function replication(settings: Settings): UnsafeSetting | null {
-  const [least, replicas] = [number(settings, 'min.insync.replicas'), number(settings, 'default.replication.factor')]
-  if (least === null || replicas === null || least <= replicas) return null
-  const found = `min.insync.replicas=${least} exceeds default.replication.factor=${replicas}: for new topics it is capped at ${replicas}`
-  return warn(found, `set default.replication.factor to ${least} or more`)
+  const [minIsr, replicas] = [
+    numberSetting(settings, 'min.insync.replicas'),
+    numberSetting(settings, 'default.replication.factor')
+  ]
+  if (minIsr === null || replicas === null || minIsr <= replicas) return null
+  const message = `min.insync.replicas=${minIsr} exceeds default.replication.factor=${replicas}: for new topics it is capped at ${replicas}`
+  return warn(message, `set default.replication.factor to ${minIsr} or more`)
 }
 
-function sizes(settings: Settings): UnsafeSetting | null {
-  const [batch, request] = [number(settings, 'message.max.bytes'), number(settings, 'socket.request.max.bytes')]
-  if (batch === null || request === null || batch < request) return null
-  const found = `message.max.bytes=${batch} is not below socket.request.max.bytes=${request}: the broker closes connections that send such a batch`
+function requestSizeLimits(settings: Settings): UnsafeSetting | null {
+  const [maxBatchBytes, maxRequestBytes] = [
+    numberSetting(settings, 'message.max.bytes'),
+    numberSetting(settings, 'socket.request.max.bytes')
+  ]
+  if (maxBatchBytes === null || maxRequestBytes === null || maxBatchBytes < maxRequestBytes) return null
+  const found = `message.max.bytes=${maxBatchBytes} is not below socket.request.max.bytes=${maxRequestBytes}: the broker closes connections that send such a batch`
   return { state: 'failed', found, wayOut: 'set socket.request.max.bytes above message.max.bytes' }
 }
 
 function temporaryDirectory(settings: Settings): UnsafeSetting | null {
   const directories = (settings.get('log.dirs') ?? '').split(',').map(each => each.trim())
-  const temporary = directories.find(each => /^\/(tmp|var\/tmp|dev\/shm|run)(\/|$)/.test(each))
-  if (temporary === undefined) return null
-  return warn(`log.dirs contains ${temporary}: its data may not survive a reboot`, 'use persistent storage')
+  const temporaryPath = directories.find(each => /^\/(tmp|var\/tmp|dev\/shm|run)(\/|$)/.test(each))
+  if (temporaryPath === undefined) return null
+  return warn(`log.dirs contains ${temporaryPath}: its data may not survive a reboot`, 'use persistent storage')
 }
 
 function idleConnections(settings: Settings): UnsafeSetting | null {
-  const idleMs = number(settings, 'connections.max.idle.ms')
+  const idleMs = numberSetting(settings, 'connections.max.idle.ms')
   if (idleMs === null || idleMs > IDLE_MS_MIN) return null
-  const found = `connections.max.idle.ms=${idleMs}: the broker closes idle connections before clients do (${IDLE_MS_MIN} ms)`
-  return warn(found, 'set it to 600000 or more')
+  const message = `connections.max.idle.ms=${idleMs}: the broker closes idle connections before clients do (${IDLE_MS_MIN} ms)`
+  return warn(message, 'set it to 600000 or more')
 }
 
-function sessions(settings: Settings): UnsafeSetting | null {
-  const least = number(settings, 'group.min.session.timeout.ms') ?? 0
-  const most = number(settings, 'group.max.session.timeout.ms') ?? Number.POSITIVE_INFINITY
-  if (least <= SESSION_MS && most >= SESSION_MS) return null
-  const found = `group.min.session.timeout.ms=${least} and group.max.session.timeout.ms=${most} reject the clients' default session timeout of ${SESSION_MS} ms`
+function sessionTimeouts(settings: Settings): UnsafeSetting | null {
+  const minTimeoutMs = numberSetting(settings, 'group.min.session.timeout.ms') ?? 0
+  const maxTimeoutMs = numberSetting(settings, 'group.max.session.timeout.ms') ?? Number.POSITIVE_INFINITY
+  if (minTimeoutMs <= SESSION_MS && maxTimeoutMs >= SESSION_MS) return null
+  const found = `group.min.session.timeout.ms=${minTimeoutMs} and group.max.session.timeout.ms=${maxTimeoutMs} reject the clients' default session timeout of ${SESSION_MS} ms`
   return { state: 'failed', found, wayOut: `widen the range to include ${SESSION_MS}` }
 }
 
 function offsetsRetention(settings: Settings): UnsafeSetting | null {
-  const minutes = number(settings, 'offsets.retention.minutes')
+  const minutes = numberSetting(settings, 'offsets.retention.minutes')
   if (minutes === null || minutes >= DAY_MINUTES) return null
-  const found = `offsets.retention.minutes=${minutes}: a group that is inactive for longer loses its committed offsets`
-  return warn(found, `set it to ${DAY_MINUTES} or more (default ${7 * DAY_MINUTES})`)
+  const message = `offsets.retention.minutes=${minutes}: a group that is inactive for longer loses its committed offsets`
+  return warn(message, `set it to ${DAY_MINUTES} or more (default ${7 * DAY_MINUTES})`)
 }
 
 function lostDirectories(settings: Settings): UnsafeSetting | null {
-  const lost = settings.get('log.dirs.lost') ?? ''
-  if (lost === '') return null
+  const lostPaths = settings.get('log.dirs.lost') ?? ''
+  if (lostPaths === '') return null
   return warn(
-    `log.dirs.lost=${lost}: the partitions of these directories are recreated empty`,
+    `log.dirs.lost=${lostPaths}: the partitions of these directories are recreated empty`,
     'remove it once the broker has started with it'
   )
 }
 
-function number(settings: Settings, name: string): number | null {
+function numberSetting(settings: Settings, name: string): number | null {
   const text = settings.get(name)
   return text === undefined || text === '' ? null : Number(text)
 }

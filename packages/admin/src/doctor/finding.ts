@@ -25,8 +25,8 @@ export function failed(check: string, found: string, wayOut: string): Finding {
   return { check, state: 'failed', found, wayOut }
 }
 
-export function skipped(check: string, why: string, wayOut = ''): Finding {
-  return { check, state: 'skipped', found: why, wayOut }
+export function skipped(check: string, reason: string, wayOut = ''): Finding {
+  return { check, state: 'skipped', found: reason, wayOut }
 }
 
 export interface Thresholds {
@@ -40,9 +40,9 @@ export function withoutMetrics(check: string): Finding {
 }
 
 /** The state of a value for which higher is worse. Thresholds are inclusive. */
-export function stateAbove(value: number, levels: Thresholds): State {
-  if (value >= levels.failed) return 'failed'
-  return value >= levels.warning ? 'warning' : 'ok'
+export function stateAbove(value: number, thresholds: Thresholds): State {
+  if (value >= thresholds.failed) return 'failed'
+  return value >= thresholds.warning ? 'warning' : 'ok'
 }
 
 /** A finding with a computed state. The remedy is omitted if the state is ok. */

@@ -48,11 +48,11 @@ export async function gatherKafka(
   const bootstrap = await Promise.all(
     options.bootstrap.map(async address => (await probePort(address, options, async () => null)).port)
   )
-  const reached = bootstrap.find(({ latency }) => latency.error === null)
-  if (reached === undefined) return { bootstrap, metadata: null, brokers: [] }
-  const { result } = await probePort(reached.address, options, connection => clusterOf(connection, options))
-  const known = result?.value?.brokers ?? []
-  const brokers = await Promise.all(known.slice(0, BROKERS_MAX).map(broker => brokerOf(broker, options)))
+  const reachablePort = bootstrap.find(({ latency }) => latency.error === null)
+  if (reachablePort === undefined) return { bootstrap, metadata: null, brokers: [] }
+  const { result } = await probePort(reachablePort.address, options, connection => clusterOf(connection, options))
+  const listedBrokers = result?.value?.brokers ?? []
+  const brokers = await Promise.all(listedBrokers.slice(0, BROKERS_MAX).map(broker => brokerOf(broker, options)))
   return { bootstrap, metadata: result, brokers }
 }
 
@@ -64,7 +64,7 @@ async function probePort<T>(
 ): Promise<{ readonly port: KafkaPort; readonly result: Attempt<T> | null }> {
   const startedMs = clock.monotonicMs()
   const limit = { clock, limitMs: limitMs + 1000 }
-  const opened = await attempt(
+  const connectAttempt = await attempt(
     'connecting',
     () =>
       Connection.open({
@@ -77,16 +77,17 @@ async function probePort<T>(
       }),
     limit
   )
-  if (opened.error !== null) {
-    const isWrongProtocol = opened.error instanceof WireError && WRONG_PROTOCOL_FAILURES.has(opened.error.failure)
+  if (connectAttempt.error !== null) {
+    const isWrongProtocol =
+      connectAttempt.error instanceof WireError && WRONG_PROTOCOL_FAILURES.has(connectAttempt.error.failure)
     const isTls = isWrongProtocol && (await speaksTls(address, { clock, limitMs }))
-    return { port: { address, latency: opened, isTls }, result: null }
+    return { port: { address, latency: connectAttempt, isTls }, result: null }
   }
   const port = { address, latency: { value: clock.monotonicMs() - startedMs, error: null }, isTls: false }
   try {
-    return { port, result: await attempt('requests', () => run(opened.value), { clock, limitMs: 3 * limitMs }) }
+    return { port, result: await attempt('requests', () => run(connectAttempt.value), { clock, limitMs: 3 * limitMs }) }
   } finally {
-    opened.value.destroy()
+    connectAttempt.value.destroy()
   }
 }
 
@@ -95,19 +96,19 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
     topics: null,
     allowAutoTopicCreation: false
   })
-  const known = topics
+  const userTopics = topics
     .filter(({ isInternal }) => !isInternal)
     .map(({ name, partitions }) => ({ name: name ?? '', replicas: partitions[0]?.replicaNodes.length ?? 0 }))
   // Older Apache Kafka versions do not report fenced brokers.
-  const fenced = await attempt('DescribeCluster', () => readFencedBrokers(connection), { clock, limitMs })
+  const fencedIds = await attempt('DescribeCluster', () => readFencedBrokers(connection), { clock, limitMs })
   return {
     clusterId,
-    topics: await attempt('DescribeConfigs', () => topicsOf(connection, known.slice(0, TOPICS_MAX)), {
+    topics: await attempt('DescribeConfigs', () => topicsOf(connection, userTopics.slice(0, TOPICS_MAX)), {
       clock,
       limitMs
     }),
     brokers: brokers.map(({ nodeId, host, port }) => {
-      return { id: nodeId, address: { host, port }, isFenced: fenced.value?.includes(nodeId) === true }
+      return { id: nodeId, address: { host, port }, isFenced: fencedIds.value?.includes(nodeId) === true }
     }),
     partitions: topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
@@ -128,14 +129,17 @@ async function topicsOf(
     return { resourceType: ConfigResourceType.topic, resourceName: name, configurationKeys: TOPIC_SETTINGS }
   })
   const { results } = await connection.send(describeConfigsApi, { resources })
-  const own = new Map(
+  const overridesByTopic = new Map(
     results.map(({ resourceName, configs }) => {
-      const set = configs.filter(config => isOverride(config) && config.value !== null)
-      return [resourceName, new Map(set.map(({ name, value }) => [name, value ?? '']))]
+      const overrides = configs.filter(config => isOverride(config) && config.value !== null)
+      return [resourceName, new Map(overrides.map(({ name, value }) => [name, value ?? '']))]
     })
   )
-  const described = topics.map(topic => ({ ...topic, settings: own.get(topic.name) ?? new Map<string, string>() }))
-  return described.filter(({ settings }) => settings.size > 0)
+  const topicFacts = topics.map(topic => ({
+    ...topic,
+    settings: overridesByTopic.get(topic.name) ?? new Map<string, string>()
+  }))
+  return topicFacts.filter(({ settings }) => settings.size > 0)
 }
 
 async function brokerOf(
@@ -144,11 +148,11 @@ async function brokerOf(
 ): Promise<BrokerFacts> {
   const { clock, limitMs } = options
   const { port, result } = await probePort(address, options, connection => {
-    const within = { clock, limitMs }
+    const timeLimit = { clock, limitMs }
     return Promise.all([
-      attempt('Metadata', () => identityOf(connection), within),
-      attempt('DescribeConfigs', () => settingsOf(connection, id), within),
-      attempt('DescribeLogDirs', () => logDirectoriesOf(connection, id), within)
+      attempt('Metadata', () => identityOf(connection), timeLimit),
+      attempt('DescribeConfigs', () => settingsOf(connection, id), timeLimit),
+      attempt('DescribeLogDirs', () => logDirectoriesOf(connection, id), timeLimit)
     ])
   })
   const [identity, settings, logDirectories] = result?.value ?? [null, null, null]
@@ -194,16 +198,16 @@ export function speaksTls(
   return new Promise(resolve => {
     // No data is exchanged, so the certificate need not be trusted.
     const socket = tls.connect({ host, port, rejectUnauthorized: false })
-    const end = (response: boolean): void => {
+    const finish = (isTls: boolean): void => {
       timer.cancel()
       socket.destroy()
-      resolve(response)
+      resolve(isTls)
     }
-    const timer = clock.after(limitMs, () => end(false))
-    socket.once('secureConnect', () => end(true))
+    const timer = clock.after(limitMs, () => finish(false))
+    socket.once('secureConnect', () => finish(true))
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // A TLS server that requires a client certificate or rejects the ciphers sends an alert.
-      end(error.code?.startsWith('ERR_SSL_') === true && error.code.includes('ALERT'))
+      finish(error.code?.startsWith('ERR_SSL_') === true && error.code.includes('ALERT'))
     })
   })
 }

@@ -11,7 +11,7 @@ import { checkDisks, checkPartitions, checkRemote } from './check-storage.ts'
 import type { DoctorFacts } from './facts.ts'
 import type { Finding, State } from './finding.ts'
 
-const CHECKS: readonly ((gathered: DoctorFacts) => Finding[])[] = [
+const CHECKS: readonly ((facts: DoctorFacts) => Finding[])[] = [
   ({ bootstrap }) => checkBootstrap(bootstrap),
   ({ admin, adminMissing }) => checkHealth(admin, adminMissing),
   checkAdminIdentity,
@@ -31,8 +31,8 @@ const CHECKS: readonly ((gathered: DoctorFacts) => Finding[])[] = [
   checkScope
 ]
 
-export function runChecks(gathered: DoctorFacts): Finding[] {
-  return CHECKS.flatMap(check => check(gathered))
+export function runChecks(facts: DoctorFacts): Finding[] {
+  return CHECKS.flatMap(check => check(facts))
 }
 
 export type Tally = Readonly<Record<State, number>>

@@ -15,27 +15,27 @@ export async function deleteGroups(
   membersCommand: string
 ): Promise<FailedDeletion[]> {
   // Shared across retries: a group deleted by the first attempt is unknown in the second.
-  const deleted = new Set<string>()
-  const failed = await fromCoordinators(cluster, groupIds, async (connection, coordinated) => {
-    const rest = coordinated.keys.filter(groupId => !deleted.has(groupId))
-    const { results } = await connection.send(deleteGroupsApi, { groupsNames: rest })
-    for (const { groupId, errorCode } of results) if (errorCode === 0) deleted.add(groupId)
+  const deletedIds = new Set<string>()
+  const failedDeletions = await fromCoordinators(cluster, groupIds, async (connection, coordinatorGroups) => {
+    const remainingIds = coordinatorGroups.keys.filter(groupId => !deletedIds.has(groupId))
+    const { results } = await connection.send(deleteGroupsApi, { groupsNames: remainingIds })
+    for (const { groupId, errorCode } of results) if (errorCode === 0) deletedIds.add(groupId)
     const errors = results.filter(({ errorCode }) => errorCode !== 0)
     const failures = errors.map(({ groupId, errorCode }) => ({
       groupId,
       error: errorOf(groupId, errorCode, membersCommand)
     }))
-    const transient = failures.find(({ error }) => error.retriable)
-    if (transient !== undefined) throw transient.error
+    const retriableFailure = failures.find(({ error }) => error.retriable)
+    if (retriableFailure !== undefined) throw retriableFailure.error
     return failures
   })
-  return failed.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
+  return failedDeletions.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
 }
 
 function errorOf(groupId: string, errorCode: number, membersCommand: string): BrokerError {
   if (errorCode === Errors.GROUP_ID_NOT_FOUND.code) return unknownGroup(groupId)
-  const isBusy = errorCode === Errors.NON_EMPTY_GROUP.code
-  const detail = isBusy
+  const hasMembers = errorCode === Errors.NON_EMPTY_GROUP.code
+  const detail = hasMembers
     ? `still has members (see \`${membersCommand}\`); stop them, wait until they have left, then retry`
     : null
   return new BrokerError(errorByCode(errorCode), `group ${groupId}`, detail)
@@ -52,8 +52,8 @@ export async function deleteShareGroups(
   groupIds: readonly string[]
 ): Promise<FailedDeletion[]> {
   // DeleteGroups would delete a consumer group of that id just as well.
-  const existing = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
-  const absent = groupIds.filter(id => !existing.includes(id))
-  const rejected = await deleteGroups(cluster, existing, 'streambus queues describe')
-  return [...rejected, ...absent.map(groupId => ({ groupId, error: unknownQueue(groupId) }))]
+  const existingIds = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
+  const unknownIds = groupIds.filter(id => !existingIds.includes(id))
+  const failures = await deleteGroups(cluster, existingIds, 'streambus queues describe')
+  return [...failures, ...unknownIds.map(groupId => ({ groupId, error: unknownQueue(groupId) }))]
 }

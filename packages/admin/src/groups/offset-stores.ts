@@ -24,7 +24,7 @@ export interface OffsetStore {
     cluster: ClusterClient,
     groupId: string
   ): Promise<{ readonly state: string; readonly members: readonly Member[] } | null>
-  /** A null offset: the group has the partition, but no offset in it yet. */
+  /** An offset is null if the group consumes the partition but has no offset for it yet. */
   fetch(
     cluster: ClusterClient,
     groupId: string
@@ -35,17 +35,17 @@ export interface OffsetStore {
 export type TopicPartition = Pick<PartitionOffset, 'topic' | 'partition'>
 export function partitionsByTopic(partitions: readonly TopicPartition[]): Map<string, number[]> {
   const topics = Map.groupBy(partitions, ({ topic }) => topic)
-  return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
+  return new Map([...topics].map(([topic, entries]) => [topic, entries.map(({ partition }) => partition)]))
 }
 
 const NAMES_MAX = 3
 
 export const CONSUMER_OFFSETS: OffsetStore = {
   async find(cluster, groupId) {
-    const [described] = await describeGroups(cluster, [groupId])
-    if (described?.error && !isUnknownGroup(described)) throw described.error
-    if (!described?.group) await rejectShareGroup(cluster, groupId, 'reset-offsets')
-    return described?.group ?? null
+    const [result] = await describeGroups(cluster, [groupId])
+    if (result?.error && !isUnknownGroup(result)) throw result.error
+    if (!result?.group) await rejectShareGroup(cluster, groupId, 'reset-offsets')
+    return result?.group ?? null
   },
   fetch: async (cluster, groupId) => (await fetchCommitted(cluster, [groupId])).flatMap(({ offsets }) => offsets),
   commit: commitOffsets
@@ -59,8 +59,8 @@ export const SHARE_OFFSETS: OffsetStore = {
     return { state: group.groupState, members }
   },
   async fetch(cluster, groupId) {
-    const existing = (await describeShareGroups(cluster, [groupId])).map(group => group.groupId)
-    const offsets = await fetchShareOffsets(cluster, existing)
+    const existingIds = (await describeShareGroups(cluster, [groupId])).map(group => group.groupId)
+    const offsets = await fetchShareOffsets(cluster, existingIds)
     return offsets.map(({ topic, partition, startOffset }) => ({ topic, partition, offset: startOffset }))
   },
   commit: alterShareOffsets
@@ -85,10 +85,10 @@ function namesOf(members: readonly Member[]): string {
   return members.length > NAMES_MAX ? `${names.join(', ')} and ${members.length - NAMES_MAX} more` : names.join(', ')
 }
 
-/** For the `group` commands, to which a share group looks absent. Throws BrokerError if `groupId` is one. */
+/** Throws BrokerError if `groupId` is a share group, which the `group` commands would report as nonexistent. */
 export async function rejectShareGroup(cluster: ClusterClient, groupId: string, command: string): Promise<void> {
-  const found = await describeShareGroups(cluster, [groupId]).catch(() => [])
-  if (found.length === 0) return
+  const shareGroups = await describeShareGroups(cluster, [groupId]).catch(() => [])
+  if (shareGroups.length === 0) return
   const detail = `is a share group; use \`streambus queues ${command}\``
   throw new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, detail)
 }

@@ -45,16 +45,16 @@ export interface GroupLag {
 export async function lagOfGroups(
   cluster: ClusterClient,
   groups: readonly GroupDescription[],
-  missing: MissingBrokers
+  missingBrokers: MissingBrokers
 ): Promise<GroupLag[]> {
   const ids = groups.map(({ groupId }) => groupId)
   // Read the log ends last, or a concurrent commit could appear to be beyond them.
-  const committed = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
-  const consumed = groups.map(group => groupPartitionsOf(group, committed.get(group.groupId) ?? []))
-  const partitions = union(consumed)
-  const starts = await logOffsets(cluster, partitions, EARLIEST, missing)
-  const ends = await logOffsets(cluster, partitions, LATEST, missing)
-  return groups.map((group, index) => groupLag(group, consumed[index] ?? [], { starts, ends }))
+  const offsetsByGroup = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
+  const groupPartitions = groups.map(group => groupPartitionsOf(group, offsetsByGroup.get(group.groupId) ?? []))
+  const partitions = union(groupPartitions)
+  const starts = await logOffsets(cluster, partitions, EARLIEST, missingBrokers)
+  const ends = await logOffsets(cluster, partitions, LATEST, missingBrokers)
+  return groups.map((group, index) => groupLag(group, groupPartitions[index] ?? [], { starts, ends }))
 }
 
 interface GroupPartition extends TopicPartition {
@@ -63,30 +63,30 @@ interface GroupPartition extends TopicPartition {
 }
 
 function groupPartitionsOf({ members }: GroupDescription, committed: readonly PartitionOffset[]): GroupPartition[] {
-  const found = new Map<string, GroupPartition>()
+  const partitionsByName = new Map<string, GroupPartition>()
   for (const { topic, partition, offset } of committed) {
-    found.set(`${topic}-${partition}`, { topic, partition, committed: offset, owner: null })
+    partitionsByName.set(`${topic}-${partition}`, { topic, partition, committed: offset, owner: null })
   }
   for (const member of members) {
     for (const { topic, partitions } of member.assignment ?? []) {
       for (const partition of partitions) {
-        const known = found.get(`${topic}-${partition}`)
-        if (known === undefined)
-          found.set(`${topic}-${partition}`, { topic, partition, committed: null, owner: member })
-        else known.owner = member
+        const entry = partitionsByName.get(`${topic}-${partition}`)
+        if (entry === undefined)
+          partitionsByName.set(`${topic}-${partition}`, { topic, partition, committed: null, owner: member })
+        else entry.owner = member
       }
     }
   }
-  return [...found.values()].sort(byTopicAndPartition)
+  return [...partitionsByName.values()].sort(byTopicAndPartition)
 }
 
 export function byTopicAndPartition(a: TopicPartition, b: TopicPartition): number {
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }
 
-function union(consumed: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
+function union(groupPartitions: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
   const topics = new Map<string, Set<number>>()
-  for (const { topic, partition } of consumed.flat()) {
+  for (const { topic, partition } of groupPartitions.flat()) {
     const partitions = topics.get(topic)
     if (partitions === undefined) topics.set(topic, new Set([partition]))
     else partitions.add(partition)
@@ -96,11 +96,11 @@ function union(consumed: readonly (readonly GroupPartition[])[]): Map<string, nu
 
 function groupLag(
   group: GroupDescription,
-  consumed: readonly GroupPartition[],
+  groupPartitions: readonly GroupPartition[],
   { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets }
 ): GroupLag {
   let [knownLag, deletedLag, isComplete] = [0, 0, true]
-  const partitions = consumed.map(({ topic, partition, committed, owner }): PartitionLag => {
+  const partitions = groupPartitions.map(({ topic, partition, committed, owner }): PartitionLag => {
     if (ends.isUnavailable(topic, partition)) {
       isComplete &&= committed === null
       return { topic, partition, committed, end: null, lag: null, note: 'offline, or its leader is unreachable', owner }
@@ -122,8 +122,8 @@ export function lagOf(
   if (end === null) return { lag: null, note: 'the partition does not exist' }
   if (committed === null) return { lag: null, note: '' }
   if (committed > end) return { lag: 0, note: 'committed above the end' }
-  const lost = Math.max(0, (start ?? 0) - committed)
-  return { lag: end - committed, note: lost > 0 ? `${lost} below the log start` : '' }
+  const deletedCount = Math.max(0, (start ?? 0) - committed)
+  return { lag: end - committed, note: deletedCount > 0 ? `${deletedCount} below the log start` : '' }
 }
 
 /** A partition's lag for tables: '-' without a committed offset, '?' if it is unknown. */
@@ -140,26 +140,28 @@ export async function unreadSeconds(
   { partitions }: GroupLag,
   nowMs: number
 ): Promise<number | null> {
-  const behind = partitions.filter(({ lag }) => (lag ?? 0) > 0).sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0))
+  const laggingPartitions = partitions.filter(({ lag }) => (lag ?? 0) > 0).sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0))
   const times = await Promise.all(
-    behind.slice(0, PARTITIONS_MAX).map(partition => writtenMs(cluster, partition).catch(() => null))
+    laggingPartitions
+      .slice(0, PARTITIONS_MAX)
+      .map(partition => firstUnreadTimestamp(cluster, partition).catch(() => null))
   )
-  const known = times.filter(time => time !== null && time >= 0) as number[]
-  return known.length === 0 ? null : Math.max(0, nowMs - Math.min(...known)) / 1000
+  const timestamps = times.filter(time => time !== null && time >= 0) as number[]
+  return timestamps.length === 0 ? null : Math.max(0, nowMs - Math.min(...timestamps)) / 1000
 }
 
 /** When the first unread record was written. Throws BrokerError and WireError. */
-async function writtenMs(
+async function firstUnreadTimestamp(
   cluster: ClusterClient,
   { topic, partition, committed }: PartitionLag
 ): Promise<number | null> {
   if (committed === null) return null
   const { records } = await fetchPartition(cluster, { topic, partition, offset: committed, bytesMax: 1 })
-  let found: number | null = null
+  let timestampMs: number | null = null
   walkRecords(records ?? Buffer.alloc(0), ({ offset, timestamp }) => {
     if (offset < committed) return true
-    found = timestamp
+    timestampMs = timestamp
     return false
   })
-  return found
+  return timestampMs
 }

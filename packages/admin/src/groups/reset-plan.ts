@@ -45,27 +45,27 @@ export interface PlanOptions {
 export async function planReset(cluster: ClusterClient, options: PlanOptions): Promise<ResetPlan> {
   const { target, partitions, skipsMissing } = options
   const starts = await logOffsets(cluster, partitions, EARLIEST)
-  const times = target.kind === 'time' ? await logOffsets(cluster, partitions, target.timestampMs) : null
+  const timestampOffsets = target.kind === 'time' ? await logOffsets(cluster, partitions, target.timestampMs) : null
   const ends = await logOffsets(cluster, partitions, LATEST)
-  const committed = offsetsOf(options.committed)
+  const committedOffsets = offsetsOf(options.committed)
   const fromFile = offsetsOf(options.fromFile)
   const rows: ResetRow[] = []
   const warnings: string[] = []
-  for (const [topic, numbers] of partitions) {
-    for (const partition of numbers) {
+  for (const [topic, partitionIndexes] of partitions) {
+    for (const partition of partitionIndexes) {
       const start = starts.get(topic, partition)
       const end = ends.get(topic, partition)
       if (start === null || end === null) {
-        if (!skipsMissing) throw missing(topic, partition)
+        if (!skipsMissing) throw missingPartitionError(topic, partition)
         warnings.push(`skipped partition ${partition} of ${topic}: it no longer exists or has no leader`)
         continue
       }
-      const old = committed.get(topic, partition)
-      if (target.kind === 'shift' && old === null) throw nothingToShift(topic, partition)
-      const own = partitionTarget(target, target.kind === 'file' ? fromFile.get(topic, partition) : old)
-      if (own === null) continue
-      const atTimestamp = times?.get(topic, partition) ?? -1
-      const { wanted, offset } = resolveOffsetTarget(own, { start, end, committed: old ?? 0, atTimestamp })
+      const old = committedOffsets.get(topic, partition)
+      if (target.kind === 'shift' && old === null) throw noCommittedOffsetError(topic, partition)
+      const offsetTarget = partitionTarget(target, target.kind === 'file' ? fromFile.get(topic, partition) : old)
+      if (offsetTarget === null) continue
+      const atTimestamp = timestampOffsets?.get(topic, partition) ?? -1
+      const { wanted, offset } = resolveOffsetTarget(offsetTarget, { start, end, committed: old ?? 0, atTimestamp })
       // Exported offsets are not clamped.
       const row = { topic, partition, start, end, old, wanted, new: target.kind === 'current' ? wanted : offset }
       rows.push(row)
@@ -81,23 +81,23 @@ function partitionTarget(target: ResetTarget, offset: number | null): OffsetTarg
   return offset === null ? null : { kind: 'offset', offset }
 }
 
-function nothingToShift(topic: string, partition: number): Error {
+function noCommittedOffsetError(topic: string, partition: number): Error {
   const remedy = `exclude it with --topic ${topic}:…, or use --to-offset`
   return new Error(`--shift-by: the group has no committed offset in partition ${partition} of ${topic}; ${remedy}`)
 }
 
-function offsetsOf(all: readonly PartitionOffset[]): LogOffsets {
+function offsetsOf(entries: readonly PartitionOffset[]): LogOffsets {
   const offsets = new LogOffsets()
-  for (const { topic, partition, offset } of all) offsets.set(topic, partition, offset)
+  for (const { topic, partition, offset } of entries) offsets.set(topic, partition, offset)
   return offsets
 }
 
-function missing(topic: string, partition: number): BrokerError {
+function missingPartitionError(topic: string, partition: number): BrokerError {
   const detail = `does not exist or has no leader; see \`streambus topic describe ${topic}\``
   return new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `partition ${partition} of topic ${topic}`, detail)
 }
 
-function clampText({ topic, partition, wanted, new: clamped, start }: ResetRow): string {
+function clampText({ topic, partition, wanted, new: clampedOffset, start }: ResetRow): string {
   const [side, end] = wanted < start ? ['below', 'start'] : ['above', 'end']
-  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${clamped} instead`
+  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${clampedOffset} instead`
 }

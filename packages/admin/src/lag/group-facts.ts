@@ -11,13 +11,16 @@ export interface PartitionLagFacts {
   readonly endOffset: number | null
   /** Records that a consumer would receive up to the high watermark; 0 for a deleted partition. */
   readonly lag: number | null
-  /** Records that were deleted before they were read; until the next commit. */
+  /** Records that were deleted before the group read them. They are reported until the next commit. */
   readonly lostRecords: number | null
   /** The age of the oldest unread record. */
   readonly lagSeconds: number | null
   /** The group has consumed up to the last stable offset, and waits for an open transaction to end. */
   readonly isHeldBack: boolean
-  /** Time until retention may delete that record. Infinity: never, or the group has ignored a loss for a day. */
+  /**
+   * Time until retention may delete the oldest unread record. Infinity if it never will, or if the group has not
+   * reacted to lost records for a day.
+   */
   readonly headroomSeconds: number | null
   readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
 }

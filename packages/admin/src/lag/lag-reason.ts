@@ -46,15 +46,17 @@ export const NON_REBALANCING_STATES: ReadonlySet<string> = new Set(['Stable', 'E
 
 /** Null for a group without lag. */
 export function explainLag(group: GroupFacts, members: readonly MemberFacts[], nowMs: number): LagReason | null {
-  if (!isKnown(group)) return unknownLagReason(group)
+  if (!hasKnownLag(group)) return unknownLagReason(group)
   if (group.lag === 0) return null
   if (group.memberCount === 0) {
-    const since = durationText(nowMs - group.partitions.reduce((last, { commitMs }) => Math.max(last, commitMs), 0))
-    const behind = group.partitions.filter(({ lag }) => lag !== 0).toSorted((a, b) => b.commitMs - a.commitMs)
+    const commitAge = durationText(nowMs - group.partitions.reduce((last, { commitMs }) => Math.max(last, commitMs), 0))
+    const laggingPartitions = group.partitions
+      .filter(({ lag }) => lag !== 0)
+      .toSorted((a, b) => b.commitMs - a.commitMs)
     return reason('stopped', 'no consumer', {
-      text: `No consumer is connected. The last commit was ${since} ago.`,
+      text: `No consumer is connected. The last commit was ${commitAge} ago.`,
       next: 'Start its consumers, or delete the group if it is unused. If they stop again, they may be failing on the next record.',
-      at: behind[0]
+      at: laggingPartitions[0]
     })
   }
   if (!NON_REBALANCING_STATES.has(group.group.stateName)) {
@@ -72,26 +74,26 @@ export function explainLag(group: GroupFacts, members: readonly MemberFacts[], n
   )
 }
 
-function isKnown(group: GroupFacts): group is GroupFacts & KnownGroup {
+function hasKnownLag(group: GroupFacts): group is GroupFacts & KnownGroup {
   return group.lag !== null
 }
 
 function unknownLagReason({ partitions }: GroupFacts): LagReason {
-  const [first, ...others] = partitions.filter(({ lag }) => lag === null)
-  const where = first === undefined ? 'a partition' : nameOf(first)
+  const [firstPartition, ...others] = partitions.filter(({ lag }) => lag === null)
+  const partitionText = firstPartition === undefined ? 'a partition' : nameOf(firstPartition)
   return reason('unknown', 'lag unknown', {
-    text: `No leader reports the end offset of ${where}${others.length === 0 ? '' : ` and ${others.length} more`}.`,
+    text: `No leader reports the end offset of ${partitionText}${others.length === 0 ? '' : ` and ${others.length} more`}.`,
     next: 'Check the Cluster page for a broker that is down.'
   })
 }
 
-/** Every lagging partition waits for an open transaction. */
+/** Returns a reason if every lagging partition is blocked by an open transaction. */
 function openTransactionReason(partitions: readonly KnownPartition[]): LagReason | null {
-  const behind = partitions.filter(({ lag }) => lag > 0).toSorted((a, b) => b.lag - a.lag)
-  const first = behind[0]
-  if (first === undefined || !behind.every(({ isHeldBack }) => isHeldBack)) return null
+  const laggingPartitions = partitions.filter(({ lag }) => lag > 0).toSorted((a, b) => b.lag - a.lag)
+  const firstPartition = laggingPartitions[0]
+  if (firstPartition === undefined || !laggingPartitions.every(({ isHeldBack }) => isHeldBack)) return null
   return reason('waiting', 'open transaction', {
-    text: `The group has read everything up to an open transaction in ${nameOf(first)}.`,
+    text: `The group has read everything up to an open transaction in ${nameOf(firstPartition)}.`,
     next: 'Find the transaction under Transactions, and abort it if its producer is gone.'
   })
 }
@@ -101,35 +103,35 @@ function commitStatusReason(
   members: readonly MemberFacts[],
   nowMs: number
 ): LagReason | null {
-  const worst = (status: string): PartitionLagFacts | undefined =>
+  const mostLaggingWithStatus = (status: string): PartitionLagFacts | undefined =>
     partitions.filter(each => each.status === status).toSorted((a, b) => b.lag - a.lag)[0]
-  const stuck = worst('STALL')
-  if (stuck !== undefined) {
+  const stalledPartition = mostLaggingWithStatus('STALL')
+  if (stalledPartition !== undefined) {
     return reason('stuck', 'stuck at a record', {
-      text: `Partition ${stuck.partition} of ${stuck.topic} stays at offset ${stuck.committedOffset}: its consumer keeps committing that offset.`,
+      text: `Partition ${stalledPartition.partition} of ${stalledPartition.topic} stays at offset ${stalledPartition.committedOffset}: its consumer keeps committing that offset.`,
       next: 'Inspect that record: the consumer probably cannot process it.',
-      at: stuck
+      at: stalledPartition
     })
   }
-  const stopped = worst('STOP')
-  if (stopped !== undefined && isOwnerActive(stopped, { partitions, members, nowMs })) {
+  const stoppedPartition = mostLaggingWithStatus('STOP')
+  if (stoppedPartition !== undefined && isOwnerActive(stoppedPartition, { partitions, members, nowMs })) {
     return reason('neglected', 'one partition waits', {
-      text: `The consumer commits other partitions, but has not committed ${nameOf(stopped)} for ${durationText(nowMs - stopped.commitMs)}.`,
+      text: `The consumer commits other partitions, but has not committed ${nameOf(stoppedPartition)} for ${durationText(nowMs - stoppedPartition.commitMs)}.`,
       next: 'Add consumers if it is overloaded. Otherwise it may be failing on the next record: inspect that record.',
-      at: stopped
+      at: stoppedPartition
     })
   }
-  if (stopped !== undefined) {
+  if (stoppedPartition !== undefined) {
     return reason('silent', 'commits nothing', {
-      text: `A consumer is connected, but has not committed ${nameOf(stopped)} for ${durationText(nowMs - stopped.commitMs)}.`,
+      text: `A consumer is connected, but has not committed ${nameOf(stoppedPartition)} for ${durationText(nowMs - stoppedPartition.commitMs)}.`,
       next: 'The consumer hangs or fails on the next record. Check its log and that record.',
-      at: stopped
+      at: stoppedPartition
     })
   }
-  const rewound = worst('REWIND')
-  if (rewound === undefined) return null
+  const rewoundPartition = mostLaggingWithStatus('REWIND')
+  if (rewoundPartition === undefined) return null
   return reason('rewound', 'rewound', {
-    text: `The group committed an earlier offset of ${nameOf(rewound)} and is reading those records again.`,
+    text: `The group committed an earlier offset of ${nameOf(rewoundPartition)} and is reading those records again.`,
     next: 'This is expected after an offset reset. Otherwise two consumers may be committing the same partition.'
   })
 }
@@ -149,31 +151,31 @@ function isOwnerActive(
   return group.partitions.some(each => isOwned(each) && group.nowMs - each.commitMs < ACTIVE_MS)
 }
 
-/** Records that have only just arrived need no explanation. */
+/** Reports that the group keeps up if its time lag is below `BEHIND_SECONDS`. */
 function keepingUpReason({ lagSeconds }: KnownGroup): LagReason | null {
   if (lagSeconds === null || lagSeconds >= BEHIND_SECONDS) return null
   return reason('steady', 'keeps up', { text: 'The group consumes as fast as records arrive.', next: '' })
 }
 
-/** One partition or one member has nearly all of the lag. */
+/** Returns a reason if one partition or one member has nearly all of the lag. */
 function skewReason({ lag, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason | null {
   if (partitions.length < 2) return null
   const share = (part: number): string => `${Math.floor((part / lag) * 100)} %`
-  const highest = partitions.toSorted((a, b) => b.lag - a.lag)[0]
-  if (highest !== undefined && highest.lag >= lag * DOMINANT_LAG_SHARE) {
+  const hotPartition = partitions.toSorted((a, b) => b.lag - a.lag)[0]
+  if (hotPartition !== undefined && hotPartition.lag >= lag * DOMINANT_LAG_SHARE) {
     return reason('hot', 'one hot partition', {
-      text: `Partition ${highest.partition} of ${highest.topic} has ${share(highest.lag)} of the lag.`,
+      text: `Partition ${hotPartition.partition} of ${hotPartition.topic} has ${share(hotPartition.lag)} of the lag.`,
       next: 'Many records may share one key. More consumers do not help; better distributed keys do.',
-      at: highest
+      at: hotPartition
     })
   }
   if (members.length < 2) return null
   const lagOf = ({ owned }: MemberFacts): number =>
     partitions.reduce((sum, each) => sum + (owned?.get(each.topic)?.includes(each.partition) ? each.lag : 0), 0)
-  const [slowest] = members.map(member => ({ ...member, lag: lagOf(member) })).sort((a, b) => b.lag - a.lag)
-  if (slowest === undefined || slowest.lag < lag * DOMINANT_LAG_SHARE) return null
+  const [slowestMember] = members.map(member => ({ ...member, lag: lagOf(member) })).sort((a, b) => b.lag - a.lag)
+  if (slowestMember === undefined || slowestMember.lag < lag * DOMINANT_LAG_SHARE) return null
   return reason('unbalanced', 'one slow member', {
-    text: `The partitions of one member, ${slowest.clientId} at ${slowest.clientHost.replace(/^\//, '')}, have ${share(slowest.lag)} of the lag.`,
+    text: `The partitions of one member, ${slowestMember.clientId} at ${slowestMember.clientHost.replace(/^\//, '')}, have ${share(slowestMember.lag)} of the lag.`,
     next: 'Check that consumer: its host may be slow, or it has more load than the others.'
   })
 }
@@ -187,21 +189,21 @@ function trendReason({ lag, trend, memberCount, partitions }: KnownGroup, member
     })
   }
   // Some assigned partitions may have no commit yet.
-  const owned = members.flatMap(member => [...(member.owned ?? new Map()).values()].flat())
-  const shared = Math.max(partitions.length, owned.length)
-  const more =
-    memberCount < shared
-      ? `Start more consumers: the group has ${memberCount} for ${shared} partitions.`
+  const assignedPartitions = members.flatMap(member => [...(member.owned ?? new Map()).values()].flat())
+  const partitionCount = Math.max(partitions.length, assignedPartitions.length)
+  const remedy =
+    memberCount < partitionCount
+      ? `Start more consumers: the group has ${memberCount} for ${partitionCount} partitions.`
       : 'Make the consumers faster, or add partitions: each partition already has a consumer.'
   if (trend?.direction === 'growing') {
     return reason('slow', 'too slow', {
       text: `The lag grows by ${rate < 10 ? rate.toFixed(1) : Math.round(rate)} records per second.`,
-      next: more
+      next: remedy
     })
   }
   return reason('lasting', 'not catching up', {
     text: 'The group consumes only as fast as records arrive, so its lag stays.',
-    next: more
+    next: remedy
   })
 }
 

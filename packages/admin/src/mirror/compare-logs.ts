@@ -21,7 +21,7 @@ export interface Comparison {
   readonly firstMissing: number | null
   /** Target records after the first match that have no counterpart. In a compacted topic: live keys. */
   readonly extra: number
-  /** For each source offset, a target offset from which a consumer reads all that it had not read. */
+  /** Maps each source offset to a target offset at which a consumer can resume without skipping a record. */
   readonly translated: ReadonlyMap<number, number>
 }
 
@@ -30,7 +30,7 @@ export interface Comparison {
  * deleted. Each record is matched with its earliest copy, so a translated offset never skips a record.
  */
 export async function compareInOrder({ source, target, offsets }: Logs): Promise<Comparison> {
-  const pending = offsets.toSorted((a, b) => b - a)
+  const pendingOffsets = offsets.toSorted((a, b) => b - a)
   const translated = new Map<number, number>()
   let [records, extra] = [0, 0]
   let next = await target.next()
@@ -38,14 +38,14 @@ export async function compareInOrder({ source, target, offsets }: Logs): Promise
     for (; !next.done && next.value.digest !== record.digest; next = await target.next()) if (records > 0) extra++
     records++
     if (next.done) return { records, firstMissing: record.offset, extra: 0, translated: new Map() }
-    while ((pending.at(-1) ?? Number.POSITIVE_INFINITY) <= record.offset) {
-      translated.set(pending.pop() as number, next.value.offset)
+    while ((pendingOffsets.at(-1) ?? Number.POSITIVE_INFINITY) <= record.offset) {
+      translated.set(pendingOffsets.pop() as number, next.value.offset)
     }
     next = await target.next()
   }
-  // An empty source has deleted all that the target holds.
+  // If the source is empty, the target's records count as already deleted from the source.
   while (records === 0 && !next.done) next = await target.next()
-  for (const offset of pending) translated.set(offset, next.done ? next.value : next.value.offset)
+  for (const offset of pendingOffsets) translated.set(offset, next.done ? next.value : next.value.offset)
   for (; !next.done; next = await target.next()) extra++
   return { records, firstMissing: null, extra, translated }
 }
@@ -58,25 +58,26 @@ export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Compar
   const { source, target, isTargetPartial, offsets } = logs
   const { firstOffsets, liveValues, end } = await indexOf(target)
   const translated = new Map(offsets.map(offset => [offset, end]))
-  const missing = new Map<string, number>()
+  const missingOffsets = new Map<string, number>()
   const sourceKeys = new Set<string>()
   let records = 0
   for await (const { offset, digest, key, isTombstone } of source) {
     records++
-    const copy = firstOffsets.get(digest)
-    if (copy !== undefined) {
-      for (const [from, to] of translated) if (from <= offset && copy < to) translated.set(from, copy)
+    const targetOffset = firstOffsets.get(digest)
+    if (targetOffset !== undefined) {
+      for (const [from, to] of translated) if (from <= offset && targetOffset < to) translated.set(from, targetOffset)
     }
     const id = key ?? digest
     // The unread part of the target may hold a value that only a copy of the tombstone deletes.
-    const isDeleted = !liveValues.has(id) && (copy !== undefined || !isTargetPartial)
+    const isDeleted = !liveValues.has(id) && (targetOffset !== undefined || !isTargetPartial)
     const isLatest = isTombstone && key !== null ? isDeleted : liveValues.get(id) === digest
-    if (isLatest || (!isFinal && copy !== undefined)) missing.delete(id)
-    else missing.set(id, offset)
+    if (isLatest || (!isFinal && targetOffset !== undefined)) missingOffsets.delete(id)
+    else missingOffsets.set(id, offset)
     if (liveValues.has(id)) sourceKeys.add(id)
   }
-  if (missing.size === 0) return { records, firstMissing: null, extra: liveValues.size - sourceKeys.size, translated }
-  const firstMissing = [...missing.values()].reduce((a, b) => Math.min(a, b))
+  if (missingOffsets.size === 0)
+    return { records, firstMissing: null, extra: liveValues.size - sourceKeys.size, translated }
+  const firstMissing = [...missingOffsets.values()].reduce((a, b) => Math.min(a, b))
   return { records, firstMissing, extra: 0, translated: new Map() }
 }
 

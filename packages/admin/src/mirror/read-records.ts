@@ -27,28 +27,29 @@ export interface LogRead {
 }
 
 /** Yields the committed records in order. Returns the offset at which reading ended. */
-export async function* readLog(cluster: ClusterClient, read: LogRead): AsyncGenerator<LogRecord, number> {
-  const { topic, partition, end } = read
-  let offset = read.start
+export async function* readLog(cluster: ClusterClient, options: LogRead): AsyncGenerator<LogRecord, number> {
+  const { topic, partition, end } = options
+  let offset = options.start
   while (offset < end) {
-    const from = offset
+    const fetchOffset = offset
     const fetch = { topic, partition, offset, isCommitted: true }
     const response = await cluster.retry(() => fetchPartition(cluster, fetch))
     const batches = response.records ?? Buffer.alloc(0)
-    read.onFetch(batches.length)
-    walkBatches(batches, at => {
-      offset = readLastOffset(batches, at) + 1
+    options.onFetch(batches.length)
+    walkBatches(batches, position => {
+      offset = readLastOffset(batches, position) + 1
     })
     const records: LogRecord[] = []
     for (const batch of committedBatches(response)) {
       walkRecords(batch, record => {
-        if (record.offset >= from && record.offset < end) records.push(logRecord(record, read))
+        if (record.offset >= fetchOffset && record.offset < end) records.push(logRecord(record, options))
         return true
       })
     }
     yield* records
     if (offset >= response.lastStableOffset) break
-    if (offset === from) throw new Error(`partition ${partition} of ${topic} returned no batch at offset ${offset}`)
+    if (offset === fetchOffset)
+      throw new Error(`partition ${partition} of ${topic} returned no batch at offset ${offset}`)
   }
   return Math.min(offset, end)
 }

@@ -32,14 +32,16 @@ const INACTIVE_STATES: ReadonlySet<string> = new Set(['', 'Empty', 'Dead'])
 
 /** The committed offsets of all groups in `topics`. Throws BrokerError. */
 export async function groupsOf(cluster: ClusterClient, topics: ReadonlyMap<string, unknown>): Promise<SourceGroups> {
-  const listed = await listGroups(cluster)
-  const ids = listed.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
+  const groups = await listGroups(cluster)
+  const ids = groups.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
   const offsets = (await offsetsOf(cluster, ids)).filter(({ topic }) => topics.has(topic))
-  const readers = new Set(offsets.map(({ group }) => group))
+  const consumingGroups = new Set(offsets.map(({ group }) => group))
   return {
     offsets,
-    active: listed.filter(each => readers.has(each.groupId) && !INACTIVE_STATES.has(each.state)).map(g => g.groupId),
-    unsupported: listed.filter(each => !hasCommittedOffsets(each)).map(({ groupId }) => groupId)
+    active: groups
+      .filter(each => consumingGroups.has(each.groupId) && !INACTIVE_STATES.has(each.state))
+      .map(g => g.groupId),
+    unsupported: groups.filter(each => !hasCommittedOffsets(each)).map(({ groupId }) => groupId)
   }
 }
 
@@ -57,8 +59,8 @@ export async function verifyGroups(
   const translate = ({ topic, partition, offset }: PartitionOffset): number | null =>
     translations.get(`${topic}-${partition}`)?.get(offset) ?? null
   const compare = async (): Promise<GroupResult[]> => {
-    const committed = await offsetsOf(target, [...new Set(offsets.map(({ group }) => group))])
-    const byKey = new Map(committed.map(each => [keyOf(each), each.offset]))
+    const targetOffsets = await offsetsOf(target, [...new Set(offsets.map(({ group }) => group))])
+    const byKey = new Map(targetOffsets.map(each => [keyOf(each), each.offset]))
     return offsets.map(each => resultOf(each, translate(each), byKey.get(keyOf(each)) ?? null))
   }
   const results = await compare()
@@ -66,16 +68,16 @@ export async function verifyGroups(
     problems.push(`group ${group} has offsets on the target that skip records; delete the group there`)
   }
   if (!mirror.isFinal || problems.length > 0) return results
-  const unset = offsets.filter((_, index) => results[index]?.status === 'unset')
-  for (const [group, own] of Map.groupBy(unset, each => each.group)) {
-    const commits = own.map(each => ({ ...each, offset: translate(each) as number }))
+  const missingOffsets = offsets.filter((_, index) => results[index]?.status === 'unset')
+  for (const [group, groupOffsets] of Map.groupBy(missingOffsets, each => each.group)) {
+    const commits = groupOffsets.map(each => ({ ...each, offset: translate(each) as number }))
     for (const { error } of await commitOffsets(target, group, commits)) problems.push(error.message)
   }
   return compare()
 }
 
-function resultOf(from: GroupOffset, translated: number | null, target: number | null): GroupResult {
-  const { group, topic, partition, offset: source } = from
+function resultOf(sourceOffset: GroupOffset, translated: number | null, target: number | null): GroupResult {
+  const { group, topic, partition, offset: source } = sourceOffset
   return { group, topic, partition, source, translated, target, status: statusOf(translated, target) }
 }
 

@@ -8,7 +8,7 @@ import { type LogRead, readLog } from './read-records.ts'
 export interface Mirror {
   readonly source: ClusterClient
   readonly target: ClusterClient
-  /** The cut-over: the source must not change any more. */
+  /** True at the cut-over to the target cluster, when the source must no longer change. */
   readonly isFinal: boolean
   /** Null compares all records. */
   readonly sinceMs: number | null
@@ -45,20 +45,20 @@ export async function verifyTopics(
 ): Promise<PartitionResult[]> {
   const { source, target, problems } = mirror
   const ends = await logOffsets(source, topics, LATEST)
-  const mirrored = await topicsOf(target)
+  const targetTopics = await topicsOf(target)
   const offsetsOf = Map.groupBy(offsets, ({ topic, partition }) => `${topic}-${partition}`)
   const results: PartitionResult[] = []
   for (const [topic, partitions] of topics) {
-    const count = mirrored.get(topic)?.length
+    const count = targetTopics.get(topic)?.length
     if (count !== partitions.length) {
-      const found = count === undefined ? 'does not exist' : `has ${count} partition(s), not ${partitions.length},`
-      problems.push(`topic ${topic} ${found} on the target`)
+      const problem = count === undefined ? 'does not exist' : `has ${count} partition(s), not ${partitions.length},`
+      problems.push(`topic ${topic} ${problem} on the target`)
       continue
     }
-    const [from, to] = await Promise.all([settingsOf(source, topic), settingsOf(target, topic)])
-    problems.push(...retentionProblems(topic, from, to))
-    const isCompacted = policyOf(from).includes('compact')
-    const comparesTimestamps = to.get('message.timestamp.type') !== 'LogAppendTime'
+    const [sourceSettings, targetSettings] = await Promise.all([settingsOf(source, topic), settingsOf(target, topic)])
+    problems.push(...retentionProblems(topic, sourceSettings, targetSettings))
+    const isCompacted = policyOf(sourceSettings).includes('compact')
+    const comparesTimestamps = targetSettings.get('message.timestamp.type') !== 'LogAppendTime'
     for (const partition of partitions) {
       const log = { topic, partition, isCompacted, comparesTimestamps, onFetch: mirror.onFetch }
       const end = ends.get(topic, partition)
@@ -77,18 +77,23 @@ async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: r
   const targetLogStart = await offsetAt(target, log, EARLIEST)
   let [start, targetStart] = [await offsetAt(source, log, EARLIEST), targetLogStart]
   if (sinceMs !== null) {
-    const since = await offsetAt(source, log, sinceMs)
-    const earliest = [...offsets, end - TAIL_OFFSETS].reduce((a, b) => Math.min(a, b), since)
-    start = Math.max(start, earliest)
-    const first = await readLog(source, { ...log, start, end }).next()
-    targetStart = await offsetAt(target, log, first.done ? LATEST : Math.max(first.value.timestamp, 0))
+    const sinceOffset = await offsetAt(source, log, sinceMs)
+    const earliestOffset = [...offsets, end - TAIL_OFFSETS].reduce((a, b) => Math.min(a, b), sinceOffset)
+    start = Math.max(start, earliestOffset)
+    const firstRecord = await readLog(source, { ...log, start, end }).next()
+    targetStart = await offsetAt(target, log, firstRecord.done ? LATEST : Math.max(firstRecord.value.timestamp, 0))
   }
   let readUntil = end
   async function* sourceRecords() {
     readUntil = yield* readLog(source, { ...log, start, end })
   }
-  const copy = readLog(target, { ...log, start: targetStart, end: Number.POSITIVE_INFINITY })
-  const logs = { source: sourceRecords(), target: copy, isTargetPartial: targetStart > targetLogStart, offsets }
+  const targetRecords = readLog(target, { ...log, start: targetStart, end: Number.POSITIVE_INFINITY })
+  const logs = {
+    source: sourceRecords(),
+    target: targetRecords,
+    isTargetPartial: targetStart > targetLogStart,
+    offsets
+  }
   const comparison = await (log.isCompacted ? compareByKey(logs, isFinal) : compareInOrder(logs)).catch(error => {
     throw error instanceof RangeError ? new Error(`${name}: ${error.message}`) : error
   })
@@ -131,8 +136,8 @@ function retentionProblems(topic: string, source: Settings, target: Settings): s
     return value < 0 || !policyOf(settings).includes('delete') ? Number.POSITIVE_INFINITY : value
   }
   const isSamePolicy = policyOf(source).sort().join() === policyOf(target).sort().join()
-  const shorter = ['retention.ms', 'retention.bytes'].filter(name => limit(target, name) < limit(source, name))
-  return (isSamePolicy ? shorter : ['cleanup.policy']).map(
+  const reducedLimits = ['retention.ms', 'retention.bytes'].filter(name => limit(target, name) < limit(source, name))
+  return (isSamePolicy ? reducedLimits : ['cleanup.policy']).map(
     name => `topic ${topic}: ${name} is ${source.get(name)} on the source, but ${target.get(name)} on the target`
   )
 }

@@ -21,7 +21,7 @@ export interface AdminAddress extends Address {
   readonly security?: ClientSecurity | null
 }
 
-/** For messages: `https://127.0.0.1:8080`. */
+/** Formats the admin port's URL for messages, such as `https://127.0.0.1:8080`. */
 export function adminUrl(address: AdminAddress): string {
   return `${address.isTls === true ? 'https' : 'http'}://${formatAddress(address)}`
 }
@@ -61,7 +61,7 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** For callers that need the status code or send a body. Throws UnreachableError. */
+/** Sends a request, and returns the response's status code and JSON body. Throws UnreachableError. */
 export async function requestJson(
   address: AdminAddress,
   httpRequest: HttpRequest,
@@ -100,24 +100,24 @@ async function sendRequest(address: AdminAddress, httpRequest: HttpRequest, time
     agent: false,
     method: httpRequest.method ?? (body === undefined ? 'GET' : 'POST')
   }
-  const trust = security?.tls ?? { checksHostName: true, checksCertificate: true }
-  const { request: open } = isTls ? (await import('node:https')).default : http
+  const tlsSettings = security?.tls ?? { checksHostName: true, checksCertificate: true }
+  const { request: startRequest } = isTls ? (await import('node:https')).default : http
   return new Promise((resolve, reject) => {
-    const sent = open(isTls ? { ...options, ...tlsOptionsOf(trust, host) } : options, response => {
+    const request = startRequest(isTls ? { ...options, ...tlsOptionsOf(tlsSettings, host) } : options, response => {
       const chunks: Buffer[] = []
       let bytes = 0
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length
-        if (bytes > BODY_BYTES_MAX) sent.destroy(new Error('the response is too large'))
+        if (bytes > BODY_BYTES_MAX) request.destroy(new Error('the response is too large'))
         else chunks.push(chunk)
       })
       response.on('end', () => {
         resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') })
       })
     })
-    sent.on('timeout', () => sent.destroy(new Error(`no response within ${timeoutMs} ms`)))
-    sent.on('error', (error: NodeJS.ErrnoException) => reject(adminError(address, error)))
-    sent.end(body === undefined ? undefined : JSON.stringify(body))
+    request.on('timeout', () => request.destroy(new Error(`no response within ${timeoutMs} ms`)))
+    request.on('error', (error: NodeJS.ErrnoException) => reject(adminError(address, error)))
+    request.end(body === undefined ? undefined : JSON.stringify(body))
   })
 }
 
@@ -129,10 +129,10 @@ function authorizationOf({ host, isTls, security }: AdminAddress): Readonly<Reco
 }
 
 function adminError(address: AdminAddress, error: NodeJS.ErrnoException): UnreachableError {
-  const where = formatAddress(address)
+  const endpoint = formatAddress(address)
   if (error.code === 'ECONNREFUSED') {
     return new UnreachableError(
-      `no admin port listens on ${where} (connection refused); set it with --admin HOST:PORT, or skip it with --admin none`
+      `no admin port listens on ${endpoint} (connection refused); set it with --admin HOST:PORT, or skip it with --admin none`
     )
   }
   if (address.isTls === true && /CERT|SSL|TLS|ISSUER|SELF_SIGNED|VERIFY/.test(error.code ?? '')) {
@@ -141,10 +141,10 @@ function adminError(address: AdminAddress, error: NodeJS.ErrnoException): Unreac
   // A Kafka port closes a connection that does not start with a frame, or responds with frames.
   if (error.code === 'ECONNRESET' || error.code?.startsWith('HPE_')) {
     return new UnreachableError(
-      `${where} does not speak HTTP: it may be the Kafka port (the default admin port is 8080)`
+      `${endpoint} does not speak HTTP: it may be the Kafka port (the default admin port is 8080)`
     )
   }
-  return new UnreachableError(`the admin port ${where} is unreachable: ${error.message}`)
+  return new UnreachableError(`the admin port ${endpoint} is unreachable: ${error.message}`)
 }
 
 export interface AdminRequest {
@@ -161,12 +161,12 @@ export async function getInCamelCase<Body>({ address, timeoutMs }: AdminRequest,
 function inCamelCase(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(inCamelCase)
   if (typeof value !== 'object' || value === null) return value
-  const camel = (key: string): string => key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
-  return Object.fromEntries(Object.entries(value).map(([key, field]) => [camel(key), inCamelCase(field)]))
+  const toCamelCase = (key: string): string => key.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [toCamelCase(key), inCamelCase(field)]))
 }
 
 /** Whether the host is a loopback name or address. */
 export function isLoopback(host: string): boolean {
-  const plain = host.toLowerCase().replace(/^::ffff:/, '')
-  return plain === 'localhost' || plain === '::1' || /^127(\.\d{1,3}){3}$/.test(plain)
+  const normalizedHost = host.toLowerCase().replace(/^::ffff:/, '')
+  return normalizedHost === 'localhost' || normalizedHost === '::1' || /^127(\.\d{1,3}){3}$/.test(normalizedHost)
 }

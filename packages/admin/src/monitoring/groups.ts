@@ -39,22 +39,22 @@ interface PageJson {
 }
 
 /** Up to this many groups are requested individually, which returns current values instead of the latest sample. */
-const SINGLE_MAX = 20
+const INDIVIDUAL_REQUESTS_MAX = 20
 
 /** Throws UnreachableError, or the API's error message. */
 export async function listAdminGroups({ address, timeoutMs }: AdminRequest): Promise<AdminGroups> {
   const pages: PageJson[] = []
-  for (let after: string | null = ''; after !== null; ) {
-    const query = after === '' ? '' : `?after=${encodeURIComponent(after)}`
+  for (let cursor: string | null = ''; cursor !== null; ) {
+    const query = cursor === '' ? '' : `?after=${encodeURIComponent(cursor)}`
     const page = (await getJson(address, `/api/v1/groups${query}`, timeoutMs)) as PageJson
     if (page.groups === undefined) throw new Error(page.message ?? '/api/v1/groups did not return a list of groups')
     pages.push(page)
-    after = page.next_after ?? null
+    cursor = page.next_after ?? null
   }
-  const missing = [...new Set(pages.flatMap(page => page.missing_brokers ?? []))].sort((a, b) => a - b)
+  const missingIds = [...new Set(pages.flatMap(page => page.missing_brokers ?? []))].sort((a, b) => a - b)
   return {
     groups: pages.flatMap(({ groups = [] }) => groups.map(groupOf)),
-    missingBrokers: pages[0]?.missing_brokers === undefined ? null : missing
+    missingBrokers: pages[0]?.missing_brokers === undefined ? null : missingIds
   }
 }
 
@@ -66,7 +66,7 @@ export async function findAdminGroups(
   const cluster = (await getJson(request.address, '/api/v1/cluster', request.timeoutMs)) as { cluster_id?: string }
   if (cluster.cluster_id !== clusterId) return new Map()
   const groups =
-    groupIds.length > SINGLE_MAX
+    groupIds.length > INDIVIDUAL_REQUESTS_MAX
       ? (await listAdminGroups(request)).groups
       : (await Promise.all(groupIds.map(id => getGroup(request, id)))).filter(json => json !== null).map(groupOf)
   return new Map(groups.map(each => [each.group, each]))

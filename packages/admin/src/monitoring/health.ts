@@ -10,48 +10,48 @@ export interface HealthCheck {
 
 const NAMES_MAX = 5
 
-export function checkBrokers({ brokers }: MetadataResponse, fenced: readonly number[]): HealthCheck {
-  const liveCount = brokers.filter(({ nodeId }) => !fenced.includes(nodeId)).length
-  if (fenced.length === 0) return { check: 'brokers', isHealthy: liveCount > 0, detail: `${liveCount} live` }
-  const detail = `${liveCount} of ${liveCount + fenced.length} live, down: ${fenced.join(', ')}`
+export function checkBrokers({ brokers }: MetadataResponse, fencedIds: readonly number[]): HealthCheck {
+  const liveCount = brokers.filter(({ nodeId }) => !fencedIds.includes(nodeId)).length
+  if (fencedIds.length === 0) return { check: 'brokers', isHealthy: liveCount > 0, detail: `${liveCount} live` }
+  const detail = `${liveCount} of ${liveCount + fencedIds.length} live, down: ${fencedIds.join(', ')}`
   return { check: 'brokers', isHealthy: false, detail }
 }
 
 export function checkMetadata(
   { brokers, controllerId, topics }: MetadataResponse,
-  noQuorum: Error | null
+  quorumError: Error | null
 ): HealthCheck[] {
   const partitions = topics.flatMap(topic =>
     topic.partitions.map(partition => ({ ...partition, name: `${topic.name}-${partition.partitionIndex}` }))
   )
-  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
-  const lagging = partitions
+  const offlineNames = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
+  const underReplicatedNames = partitions
     .filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length)
     .map(({ name }) => name)
-  const controller = noQuorum === null && brokers.some(({ nodeId }) => nodeId === controllerId)
+  const hasController = quorumError === null && brokers.some(({ nodeId }) => nodeId === controllerId)
   return [
     {
       check: 'controller',
-      isHealthy: controller,
-      detail: controller ? `broker ${controllerId}` : (noQuorum?.message ?? 'none')
+      isHealthy: hasController,
+      detail: hasController ? `broker ${controllerId}` : (quorumError?.message ?? 'none')
     },
     {
       check: 'leaders',
-      isHealthy: leaderless.length === 0,
-      detail: listed(leaderless, partitions.length, 'are offline')
+      isHealthy: offlineNames.length === 0,
+      detail: partitionSummary(offlineNames, partitions.length, 'are offline')
     },
     {
       check: 'replicas',
-      isHealthy: lagging.length === 0,
-      detail: listed(lagging, partitions.length, 'are under-replicated')
+      isHealthy: underReplicatedNames.length === 0,
+      detail: partitionSummary(underReplicatedNames, partitions.length, 'are under-replicated')
     }
   ]
 }
 
-function listed(names: readonly string[], total: number, what: string): string {
+function partitionSummary(names: readonly string[], total: number, condition: string): string {
   if (names.length === 0) return `all ${total} partitions`
-  const more = names.length > NAMES_MAX ? ', …' : ''
-  return `${names.length} of ${total} partitions ${what}: ${names.slice(0, NAMES_MAX).join(', ')}${more}`
+  const ellipsis = names.length > NAMES_MAX ? ', …' : ''
+  return `${names.length} of ${total} partitions ${condition}: ${names.slice(0, NAMES_MAX).join(', ')}${ellipsis}`
 }
 
 export async function readHealthChecks(address: AdminAddress, timeoutMs: number): Promise<HealthCheck[]> {

@@ -12,22 +12,28 @@ import { unknownQueue } from '../groups/delete-groups.ts'
 import { byTopicAndPartition } from '../groups/partition-lag.ts'
 import type { Queue, QueueDetails, QueueReader } from './queues.ts'
 
-const UNKNOWN = { runnable: null, jobs: null, oldestAgeSeconds: null, retentionHeadroomSeconds: null, totals: null }
+const UNKNOWN_STATS = {
+  runnable: null,
+  jobs: null,
+  oldestAgeSeconds: null,
+  retentionHeadroomSeconds: null,
+  totals: null
+}
 
 type Group = ShareGroupDescription & { readonly offsets: readonly ShareOffset[] }
 
 export function kafkaQueues(cluster: ClusterClient): QueueReader {
   return {
     async list() {
-      const missing = new MissingBrokers()
-      const listed = await listGroups(cluster, missing)
-      const ids = listed.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
-      return { queues: (await readGroups(cluster, ids)).map(summary), missingBrokers: missing.ids }
+      const missingBrokers = new MissingBrokers()
+      const groups = await listGroups(cluster, missingBrokers)
+      const ids = groups.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
+      return { queues: (await readGroups(cluster, ids)).map(summary), missingBrokers: missingBrokers.ids }
     },
     async describe(groupIds) {
       const groups = await readGroups(cluster, groupIds)
-      const absent = groupIds.find(id => !groups.some(({ groupId }) => groupId === id))
-      if (absent !== undefined) throw unknownQueue(absent)
+      const unknownId = groupIds.find(id => !groups.some(({ groupId }) => groupId === id))
+      if (unknownId !== undefined) throw unknownQueue(unknownId)
       return { queues: groups.map(details), missingBrokers: [] }
     }
   }
@@ -36,8 +42,8 @@ export function kafkaQueues(cluster: ClusterClient): QueueReader {
 /** The share groups that exist, in the order of `groupIds`. */
 async function readGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Group[]> {
   const groups = new Map((await describeShareGroups(cluster, groupIds)).map(each => [each.groupId, each]))
-  const all = (await fetchShareOffsets(cluster, [...groups.keys()])).sort(byTopicAndPartition)
-  const offsets = Map.groupBy(all, ({ groupId }) => groupId)
+  const sortedOffsets = (await fetchShareOffsets(cluster, [...groups.keys()])).sort(byTopicAndPartition)
+  const offsets = Map.groupBy(sortedOffsets, ({ groupId }) => groupId)
   return groupIds
     .flatMap(id => groups.get(id) ?? [])
     .map(group => ({ ...group, offsets: offsets.get(group.groupId) ?? [] }))
@@ -53,7 +59,7 @@ function summary({ groupId, groupState, members, offsets }: Group): Queue {
     workers: members.length,
     // The response omits the topics that the principal may not describe, so no offsets does not mean no jobs.
     backlog: unknownPartitions === 0 && offsets.length > 0 ? knownBacklog : null,
-    ...UNKNOWN,
+    ...UNKNOWN_STATS,
     knownBacklog,
     unknownPartitions
   }
@@ -66,7 +72,7 @@ function details(group: Group): QueueDetails {
       return { memberId, clientId, clientHost, topics }
     }),
     partitions: group.offsets.map(({ topic, partition, startOffset, lag }) => {
-      return { topic, partition, startOffset, endOffset: null, backlog: lag, ...UNKNOWN }
+      return { topic, partition, startOffset, endOffset: null, backlog: lag, ...UNKNOWN_STATS }
     }),
     settings: null
   }

@@ -55,21 +55,21 @@ export interface ScrapeInterval {
 /** Selects a metric's samples by label. */
 export type LabelFilter = (labels: Sample['labels']) => boolean
 
-const ALL: LabelFilter = () => true
+const MATCH_ALL: LabelFilter = () => true
 
 /** The sum of a gauge's samples; null if there are none. */
-export function gauge({ scrape }: TimedScrape, name: string, matching = ALL): number | null {
-  const found = (scrape.get(name) ?? []).filter(({ labels }) => matching(labels))
-  return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
+export function gauge({ scrape }: TimedScrape, name: string, labelFilter = MATCH_ALL): number | null {
+  const samples = (scrape.get(name) ?? []).filter(({ labels }) => labelFilter(labels))
+  return samples.length === 0 ? null : samples.reduce((sum, { value }) => sum + value, 0)
 }
 
 /** A counter's increase per second, allowing for a reset. Null if the counter is absent. */
-export function rate({ before, after }: ScrapeInterval, name: string, matching = ALL): number | null {
-  const now = gauge(after, name, matching)
-  const then = gauge(before, name, matching) ?? 0
+export function rate({ before, after }: ScrapeInterval, name: string, labelFilter = MATCH_ALL): number | null {
+  const currentValue = gauge(after, name, labelFilter)
+  const previousValue = gauge(before, name, labelFilter) ?? 0
   const seconds = (after.atMs - before.atMs) / 1000
-  if (now === null || seconds <= 0) return null
-  return (now < then ? now : now - then) / seconds
+  if (currentValue === null || seconds <= 0) return null
+  return (currentValue < previousValue ? currentValue : currentValue - previousValue) / seconds
 }
 
 /**
@@ -81,25 +81,28 @@ export function quantile(interval: ScrapeInterval, name: string, share: number):
   const total = buckets.at(-1)?.count ?? 0
   if (total <= 0) return null
   const rank = share * total
-  let from = { bound: 0, count: 0 }
+  let previousBucket = { bound: 0, count: 0 }
   for (const { bound, count } of buckets) {
     if (count >= rank) {
-      if (!Number.isFinite(bound)) return from.bound
-      const within = count - from.count
-      return within === 0 ? bound : from.bound + ((bound - from.bound) * (rank - from.count)) / within
+      if (!Number.isFinite(bound)) return previousBucket.bound
+      const bucketCount = count - previousBucket.count
+      return bucketCount === 0
+        ? bound
+        : previousBucket.bound + ((bound - previousBucket.bound) * (rank - previousBucket.count)) / bucketCount
     }
-    from = { bound, count }
+    previousBucket = { bound, count }
   }
-  return from.bound
+  return previousBucket.bound
 }
 
 /** The increase of each cumulative histogram bucket, sorted by upper bound. */
 function bucketIncreases({ before, after }: ScrapeInterval, name: string): { bound: number; count: number }[] {
-  const then = countsByBound(before.scrape.get(name) ?? [])
-  const now = countsByBound(after.scrape.get(name) ?? [])
-  const isReset = (now.get(Number.POSITIVE_INFINITY) ?? 0) < (then.get(Number.POSITIVE_INFINITY) ?? 0)
-  return [...now]
-    .map(([bound, count]) => ({ bound, count: isReset ? count : count - (then.get(bound) ?? 0) }))
+  const previousCounts = countsByBound(before.scrape.get(name) ?? [])
+  const currentCounts = countsByBound(after.scrape.get(name) ?? [])
+  const isReset =
+    (currentCounts.get(Number.POSITIVE_INFINITY) ?? 0) < (previousCounts.get(Number.POSITIVE_INFINITY) ?? 0)
+  return [...currentCounts]
+    .map(([bound, count]) => ({ bound, count: isReset ? count : count - (previousCounts.get(bound) ?? 0) }))
     .sort((a, b) => a.bound - b.bound)
 }
 

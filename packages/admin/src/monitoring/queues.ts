@@ -44,8 +44,8 @@ export interface QueueDetails extends Queue {
   readonly settings: readonly { readonly name: string; readonly value: string; readonly isDefault: boolean }[] | null
 }
 
-export interface Queues<Each> {
-  readonly queues: readonly Each[]
+export interface Queues<Item> {
+  readonly queues: readonly Item[]
   readonly missingBrokers: readonly number[]
 }
 
@@ -79,14 +79,14 @@ export async function adminQueues(request: AdminRequest, clusterId: string | nul
   return {
     async list() {
       const pages: Page[] = []
-      for (let after: string | null = ''; after !== null; after = pages.at(-1)?.nextAfter ?? null) {
-        pages.push(checked(await get<Page>(request, `/api/v1/queues?after=${encodeURIComponent(after)}`)))
+      for (let cursor: string | null = ''; cursor !== null; cursor = pages.at(-1)?.nextAfter ?? null) {
+        pages.push(requireSuccess(await get<Page>(request, `/api/v1/queues?after=${encodeURIComponent(cursor)}`)))
       }
-      return { queues: pages.flatMap(({ queues }) => queues), missingBrokers: missingIn(pages) }
+      return { queues: pages.flatMap(({ queues }) => queues), missingBrokers: missingBrokersOf(pages) }
     },
     async describe(groupIds) {
       const responses = await Promise.all(groupIds.map(id => describe(request, id)))
-      return { queues: responses, missingBrokers: missingIn(responses) }
+      return { queues: responses, missingBrokers: missingBrokersOf(responses) }
     }
   }
 }
@@ -94,15 +94,15 @@ export async function adminQueues(request: AdminRequest, clusterId: string | nul
 async function describe(request: AdminRequest, groupId: string): Promise<QueueDetails & Response> {
   const response = await get<QueueDetails & Response>(request, `/api/v1/queues/${encodeURIComponent(groupId)}`)
   if (response.error === 'unknown_queue') throw unknownQueue(groupId)
-  if (response.error !== 'coordinator_unavailable') return checked(response)
+  if (response.error !== 'coordinator_unavailable') return requireSuccess(response)
   throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `share group ${groupId}`, response.message ?? null)
 }
 
-function checked<Body extends Response>(response: Body): Body {
+function requireSuccess<Body extends Response>(response: Body): Body {
   if (response.error === undefined) return response
   throw new Error(`the admin port responded: ${response.message ?? response.error}`)
 }
 
-function missingIn(responses: readonly Response[]): number[] {
+function missingBrokersOf(responses: readonly Response[]): number[] {
   return [...new Set(responses.flatMap(({ missingBrokers }) => missingBrokers))].sort((a, b) => a - b)
 }

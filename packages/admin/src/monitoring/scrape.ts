@@ -12,15 +12,15 @@ export class MetricsOffError extends UnreachableError {}
 /** Throws UnreachableError if the response has no broker metrics, and MetricsOffError if they are disabled. */
 async function scrapeMetrics(address: AdminAddress, timeoutMs: number): Promise<Scrape> {
   const text = await getText(address, '/metrics', timeoutMs)
-  const found = parseExposition(text)
-  if (found.has(BROKER_STATUS_METRIC)) return found
-  if (found.size > 0) {
+  const scrape = parseExposition(text)
+  if (scrape.has(BROKER_STATUS_METRIC)) return scrape
+  if (scrape.size > 0) {
     throw new UnreachableError(
       `${adminUrl(address)}/metrics is not a broker's endpoint (${BROKER_STATUS_METRIC} is missing); set the admin port (default: 8080) with --admin`
     )
   }
-  const off = /"error": "metrics_off",\s*"message": "([^"]*)"/.exec(text)?.[1]
-  if (off !== undefined) throw new MetricsOffError(off)
+  const disabledMessage = /"error": "metrics_off",\s*"message": "([^"]*)"/.exec(text)?.[1]
+  if (disabledMessage !== undefined) throw new MetricsOffError(disabledMessage)
   throw new UnreachableError('the /metrics response contains no metrics')
 }
 
@@ -47,10 +47,10 @@ export async function takeScrape({ address, clock, timeoutMs }: ScrapeTarget): P
  */
 export async function takeNewerScrape(before: TimedScrape, target: ScrapeTarget): Promise<TimedScrape> {
   const { clock } = target
-  const untilMs = clock.monotonicMs() + FRESH_SCRAPE_TIMEOUT_MS
+  const deadlineMs = clock.monotonicMs() + FRESH_SCRAPE_TIMEOUT_MS
   for (;;) {
     const after = await takeScrape(target)
-    if (after.atMs !== before.atMs || clock.monotonicMs() >= untilMs) return after
+    if (after.atMs !== before.atMs || clock.monotonicMs() >= deadlineMs) return after
     await new Promise<void>(resolve => void clock.after(POLL_MS, resolve))
   }
 }

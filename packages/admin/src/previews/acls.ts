@@ -16,20 +16,20 @@ import { requirePermission, requireSuccess, type TaskContext } from './context.t
 
 const ALL_USERS = 'User:*'
 
-export async function planCreateAcls(context: TaskContext, requested: ChangeOf<'create-acls'>): Promise<Plan> {
+export async function planCreateAcls(context: TaskContext, request: ChangeOf<'create-acls'>): Promise<Plan> {
   requireAuthorizer(context)
-  const principal = principalOf(requested.principal)
-  const all = [...new Set(requested.operations)].map(operation => ruleOf({ ...requested, principal, operation }))
-  if (all.length === 0) throw new ChangeRejected('Select at least one operation.')
-  const problem = ruleProblem(all[0] as AclRule)
+  const principal = principalOf(request.principal)
+  const requestedRules = [...new Set(request.operations)].map(operation => ruleOf({ ...request, principal, operation }))
+  if (requestedRules.length === 0) throw new ChangeRejected('Select at least one operation.')
+  const problem = ruleProblem(requestedRules[0] as AclRule)
   if (problem !== null) throw new ChangeRejected(`Invalid ACL: ${problem}.`)
-  const rules = all.filter(rule => !context.image.acls.has(rule))
-  const [first] = rules
-  if (first === undefined) throw new ChangeRejected('Nothing would change: these ACLs already exist.')
+  const rules = requestedRules.filter(rule => !context.image.acls.has(rule))
+  const [firstRule] = rules
+  if (firstRule === undefined) throw new ChangeRejected('Nothing would change: these ACLs already exist.')
   return {
-    change: { ...requested, principal, operations: rules.map(({ operation }) => operation) },
+    change: { ...request, principal, operations: rules.map(({ operation }) => operation) },
     differences: rules.map(rule => ({ name: resourceText(rule), before: null, after: entryText(rule) })),
-    warnings: creationWarnings(context, first),
+    warnings: creationWarnings(context, firstRule),
     async apply() {
       requireSuccess(await createAcls(context.sender, rules))
       return `Created ${counted(rules.length, 'ACL')}.`
@@ -61,18 +61,18 @@ function requireAuthorizer(context: TaskContext): void {
 }
 
 function ruleOf(acl: Acl): AclRule {
-  const word = <Word extends string>(codes: Readonly<Record<Word, number>>, text: string): Word => {
-    if (Object.hasOwn(codes, text)) return text as Word
+  const parseEnum = <EnumName extends string>(codes: Readonly<Record<EnumName, number>>, text: string): EnumName => {
+    if (Object.hasOwn(codes, text)) return text as EnumName
     throw new ChangeRejected(`Invalid ACL: ${text} is not one of ${Object.keys(codes).join(', ')}.`)
   }
   return {
-    resourceType: word(RESOURCE_CODES, acl.resourceType),
+    resourceType: parseEnum(RESOURCE_CODES, acl.resourceType),
     resourceName: acl.resourceName,
-    patternType: word(PATTERN_CODES, acl.patternType),
+    patternType: parseEnum(PATTERN_CODES, acl.patternType),
     principal: acl.principal,
     host: acl.host,
-    operation: word(OPERATION_CODES, acl.operation),
-    permission: word(PERMISSION_CODES, acl.permission)
+    operation: parseEnum(OPERATION_CODES, acl.operation),
+    permission: parseEnum(PERMISSION_CODES, acl.permission)
   }
 }
 

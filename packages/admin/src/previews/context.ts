@@ -68,7 +68,7 @@ export interface TaskContext {
   readonly access: { readonly isAllowed: AccessCheck; readonly wouldAllow: AccessCheck }
   /** Sends requests to the schema registry's REST API as `principal`. */
   readonly registry: Registry
-  /** The authorizer as HTTP requests see it, where a role or token may stand in for an ALLOW. */
+  /** Authorizes an HTTP request, for which a role or token can take the place of an ALLOW ACL. */
   readonly isAllowedOverHttp: AccessCheck
   readonly replicaSizes: ReplicaSizeSource
   /** False while a change is being applied: the real request then validates it. */
@@ -77,13 +77,13 @@ export interface TaskContext {
 
 /** Throws ChangeRejected with every distinct error among the results. */
 export function requireSuccess(results: readonly ResourceResult[]): void {
-  const failed = results.filter(({ errorCode }) => errorCode !== 0)
-  if (failed.length === 0) return
-  const names = failed.map(({ errorCode }) => errorByCode(errorCode).name)
+  const failures = results.filter(({ errorCode }) => errorCode !== 0)
+  if (failures.length === 0) return
+  const names = failures.map(({ errorCode }) => errorByCode(errorCode).name)
   const isDenied = names.some(name => name.endsWith('_AUTHORIZATION_FAILED'))
   const isUncertain = names.some(name => name === 'NOT_CONTROLLER' || name === 'REQUEST_TIMED_OUT')
   const remedy = isUncertain ? ' The change may have been applied: check before you retry.' : ''
-  throw new ChangeRejected(`${[...new Set(failed.map(errorText))].join('; ')}${remedy}`, isDenied ? 403 : 422)
+  throw new ChangeRejected(`${[...new Set(failures.map(errorText))].join('; ')}${remedy}`, isDenied ? 403 : 422)
 }
 
 export function errorText({ errorCode, errorMessage }: ResourceResult): string {
@@ -91,7 +91,7 @@ export function errorText({ errorCode, errorMessage }: ResourceResult): string {
   return `${name}: ${errorMessage || message}`
 }
 
-/** A preview must not reveal anything to a caller whom the handler would deny. */
+/** Throws ChangeRejected if the ACLs deny the operation, so that a preview reveals nothing to that caller. */
 export function requirePermission(
   { access, principal }: TaskContext,
   operation: Operation,

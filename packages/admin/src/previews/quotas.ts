@@ -3,39 +3,41 @@ import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { alterQuotas, entityParts } from '../requests/quotas.ts'
 import { requireConfigAccess, requireSuccess, type TaskContext } from './context.ts'
 
-export async function planQuotas(context: TaskContext, requested: ChangeOf<'set-quotas'>): Promise<Plan> {
+export async function planQuotas(context: TaskContext, request: ChangeOf<'set-quotas'>): Promise<Plan> {
   requireConfigAccess(context)
-  const { user, clientId } = requested.entity
-  const current = [...context.image.quotas.all()].find(
+  const { user, clientId } = request.entity
+  const currentQuotas = [...context.image.quotas.all()].find(
     ({ entity }) => entity.user === user && entity.clientId === clientId
   )
-  const before = new Map<string, number>(current?.values)
-  const after = new Map(requested.limits)
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(key => before.get(key) !== after.get(key))
-  if (changed.length === 0) throw new ChangeRejected('Nothing would change: the entity already has these quotas.')
-  const ops = changed.map(key => ({ key, value: after.get(key) ?? 0, remove: !after.has(key) }))
+  const oldLimits = new Map<string, number>(currentQuotas?.values)
+  const newLimits = new Map(request.limits)
+  const changedKeys = [...new Set([...oldLimits.keys(), ...newLimits.keys()])].filter(
+    key => oldLimits.get(key) !== newLimits.get(key)
+  )
+  if (changedKeys.length === 0) throw new ChangeRejected('Nothing would change: the entity already has these quotas.')
+  const ops = changedKeys.map(key => ({ key, value: newLimits.get(key) ?? 0, remove: !newLimits.has(key) }))
   const entry = { entity: entityParts(user, clientId), ops }
   if (context.isPreview) requireSuccess(await alterQuotas(context.sender, [entry], true))
   const warnings: string[] = []
   const limitOf = (limits: ReadonlyMap<string, number>, key: string): number =>
     limits.get(key) ?? Number.POSITIVE_INFINITY
-  if (changed.some(key => limitOf(after, key) < limitOf(before, key))) {
+  if (changedKeys.some(key => limitOf(newLimits, key) < limitOf(oldLimits, key))) {
     warnings.push('Clients that exceed the new quotas are throttled immediately.')
   }
   if (user === null || clientId === null)
     warnings.push('A default quota applies to every client without a more specific one.')
   if (user?.startsWith('User:')) warnings.push('Quotas use the user name without the prefix "User:".')
   return {
-    change: { ...requested, removed: changed.filter(key => !after.has(key)) },
-    differences: changed.map(name => ({
+    change: { ...request, removed: changedKeys.filter(key => !newLimits.has(key)) },
+    differences: changedKeys.map(name => ({
       name,
-      before: before.get(name)?.toString() ?? null,
-      after: after.get(name)?.toString() ?? null
+      before: oldLimits.get(name)?.toString() ?? null,
+      after: newLimits.get(name)?.toString() ?? null
     })),
     warnings,
     async apply() {
       requireSuccess(await alterQuotas(context.sender, [entry], false))
-      return after.size === 0 ? 'Removed the quotas.' : 'Updated the quotas.'
+      return newLimits.size === 0 ? 'Removed the quotas.' : 'Updated the quotas.'
     }
   }
 }

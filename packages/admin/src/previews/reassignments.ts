@@ -40,7 +40,7 @@ type Reassign = ChangeOf<'reassign'>
 export async function planReassignment(context: TaskContext, change: Reassign): Promise<Plan> {
   const moves = plannedMoves(context, change)
   if (moves.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
-  const measured = moves.map(({ topic, index, replicas, target }) => {
+  const partitionsToCopy = moves.map(({ topic, index, replicas, target }) => {
     const { id: topicId, partitions } = requireTopic(context, topic)
     const copies = target.filter(id => !replicas.includes(id)).length
     return { topicId, index, leader: partitions[index]?.leader ?? -1, copies }
@@ -51,8 +51,10 @@ export async function planReassignment(context: TaskContext, change: Reassign): 
       return { name: `${topic}-${index}`, before: replicas.join(', '), after: target.join(', ') }
     }),
     warnings: reassignmentWarnings(context, moves),
-    ...(context.isPreview && { volume: { action: 'copy', ...(await measure(context.replicaSizes, measured)) } }),
-    basis: [...new Set(measured.map(({ topicId }) => topicId))],
+    ...(context.isPreview && {
+      volume: { action: 'copy', ...(await measure(context.replicaSizes, partitionsToCopy)) }
+    }),
+    basis: [...new Set(partitionsToCopy.map(({ topicId }) => topicId))],
     async apply() {
       await applyTargets(context, moves)
       return `Started the reassignment of ${counted(moves.length, 'partition')}.`
@@ -61,34 +63,36 @@ export async function planReassignment(context: TaskContext, change: Reassign): 
 }
 
 export async function planCancellation(context: TaskContext, change: ChangeOf<'cancel-reassignment'>): Promise<Plan> {
-  const moving = topicsOf(context, change.topics).chosen.flatMap(topic =>
+  const movingPartitions = topicsOf(context, change.topics).chosen.flatMap(topic =>
     topic.partitions
       .filter(isReassigning)
       .map(partition => ({ topic, partition, name: `${topic.name}-${partition.index}` }))
   )
-  if (moving.length === 0) throw new ChangeRejected('No reassignment is in progress.')
-  const blocked = moving.filter(({ topic, partition }) => !context.topicRules.canCancelReassignment(topic, partition))
+  if (movingPartitions.length === 0) throw new ChangeRejected('No reassignment is in progress.')
+  const blockedPartitions = movingPartitions.filter(
+    ({ topic, partition }) => !context.topicRules.canCancelReassignment(topic, partition)
+  )
   return {
     change,
-    differences: moving.map(({ name, partition }) => ({
+    differences: movingPartitions.map(({ name, partition }) => ({
       name,
       before: `moving to ${targetReplicas(partition).join(', ')}`,
       after: originalReplicas(partition).join(', ')
     })),
     warnings: [
       'Data copied so far is discarded. Partitions whose reassignment has completed stay on their new brokers.',
-      ...blocked
+      ...blockedPartitions
         .slice(0, ERRORS_SHOWN)
         .map(({ name }) => `${name} cannot be cancelled: too few of its original replicas are in the ISR.`)
     ],
     async apply() {
-      const targets = moving.map(({ topic, partition }) => ({
+      const targets = movingPartitions.map(({ topic, partition }) => ({
         topic: topic.name,
         index: partition.index,
         target: null
       }))
       await applyTargets(context, targets)
-      return `Cancelled the reassignment of ${counted(moving.length, 'partition')}.`
+      return `Cancelled the reassignment of ${counted(movingPartitions.length, 'partition')}.`
     }
   }
 }
@@ -132,7 +136,7 @@ function targetReplicas({ replicas, removing = [] }: PartitionImage): readonly n
   return replicas.filter(id => !removing.includes(id))
 }
 
-/** The topics, sorted and filtered as the CLI sees them, so that both compute the same plan. No names selects all. */
+/** The topics, sorted and filtered as in the CLI so that the plans match. Empty `names` selects all topics. */
 function topicsOf(
   context: TaskContext,
   names: readonly string[]
@@ -150,8 +154,14 @@ function topicsOf(
 }
 
 function plannedMoves(context: TaskContext, change: Reassign): readonly PlannedMove[] {
-  const partitions = topicsOf(context, change.topics).all.flatMap(({ name: topic, partitions: own }) =>
-    own.map(({ index, replicas, adding = [], removing = [] }) => ({ topic, index, replicas, adding, removing }))
+  const partitions = topicsOf(context, change.topics).all.flatMap(({ name: topic, partitions: topicPartitions }) =>
+    topicPartitions.map(({ index, replicas, adding = [], removing = [] }) => ({
+      topic,
+      index,
+      replicas,
+      adding,
+      removing
+    }))
   )
   const brokers = [...context.image.brokers.values()]
     .map(({ nodeId: id, rack, isFenced }) => ({ id, rack, isThere: !isFenced }))
@@ -170,9 +180,9 @@ function plannedMoves(context: TaskContext, change: Reassign): readonly PlannedM
         `Broker ${outcome.brokerId} is down and holds replicas. Start it, or list the target brokers.`
       )
     case 'too-few-brokers': {
-      const needed = change.replicationFactor ?? 1
+      const replicationFactor = change.replicationFactor ?? 1
       throw new ChangeRejected(
-        `Replication factor ${needed} exceeds the number of target brokers, ${outcome.brokerCount}.`
+        `Replication factor ${replicationFactor} exceeds the number of target brokers, ${outcome.brokerCount}.`
       )
     }
   }
@@ -180,9 +190,11 @@ function plannedMoves(context: TaskContext, change: Reassign): readonly PlannedM
 
 function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[]): string[] {
   const warnings = new Set<string>()
-  const reduced = moves.filter(({ replicas, target }) => target.length < replicas.length)
-  if (reduced.length > 0) {
-    warnings.add(`Reduced durability: the replication factor of ${counted(reduced.length, 'partition')} decreases.`)
+  const shrinkingMoves = moves.filter(({ replicas, target }) => target.length < replicas.length)
+  if (shrinkingMoves.length > 0) {
+    warnings.add(
+      `Reduced durability: the replication factor of ${counted(shrinkingMoves.length, 'partition')} decreases.`
+    )
   }
   for (const move of moves) {
     const topic = requireTopic(context, move.topic)
@@ -191,50 +203,61 @@ function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[
     if (count !== move.replicas.length && count > 1 && minIsr >= count) warnings.add(minIsrWarning(minIsr, count))
     if (partition.leader === -1) warnings.add('Offline partitions cannot be copied until they have a leader again.')
     if (isReassigning(partition)) warnings.add('This replaces the target of a reassignment that is in progress.')
-    const full = move.target.find(id => !move.replicas.includes(id) && context.image.brokers.get(id)?.isFull === true)
-    if (full !== undefined) warnings.add(`The disk of broker ${full} is full, so its new replicas cannot catch up.`)
+    const fullBrokerId = move.target.find(
+      id => !move.replicas.includes(id) && context.image.brokers.get(id)?.isFull === true
+    )
+    if (fullBrokerId !== undefined)
+      warnings.add(`The disk of broker ${fullBrokerId} is full, so its new replicas cannot catch up.`)
   }
   return [...warnings]
 }
 
-/** A null target cancels. Partitions succeed or fail individually, so an error reports both. */
+/**
+ * Submits the reassignments; a null target cancels one. An error reports how many partitions failed and how many
+ * succeeded.
+ */
 async function applyTargets({ sender }: TaskContext, targets: readonly ReassignmentTarget[]): Promise<void> {
   const { response, failures } = await alterReassignments(sender, targets, { timeoutMs: TIMEOUT_MS })
   requireSuccess([response])
   const errors = failures.map(failure => `${failure.name}: ${errorText(failure)}`)
   if (errors.length === 0) return
   const outcome = `${errors.length} of ${counted(targets.length, 'partition')} failed; ${targets.length - errors.length} succeeded`
-  const more = errors.length > ERRORS_SHOWN ? `; and ${errors.length - ERRORS_SHOWN} more` : ''
-  throw new ChangeRejected(`${outcome}. ${errors.slice(0, ERRORS_SHOWN).join('; ')}${more}`)
+  const omittedText = errors.length > ERRORS_SHOWN ? `; and ${errors.length - ERRORS_SHOWN} more` : ''
+  throw new ChangeRejected(`${outcome}. ${errors.slice(0, ERRORS_SHOWN).join('; ')}${omittedText}`)
 }
 
 const ROWS_MAX = 200
 
-/** `only`: a topic name, or null for all topics. */
-export async function listReassignments(context: TaskContext, only: string | null): Promise<ReassignmentList> {
+/** Lists the reassignments in progress of one topic, or of all topics if `topicName` is null. */
+export async function listReassignments(context: TaskContext, topicName: string | null): Promise<ReassignmentList> {
   const { image, principal, isAllowedOverHttp } = context
-  const [type, name] = only === null ? (['CLUSTER', CLUSTER_NAME] as const) : (['TOPIC', only] as const)
+  const [type, name] = topicName === null ? (['CLUSTER', CLUSTER_NAME] as const) : (['TOPIC', topicName] as const)
   if (!isAllowedOverHttp('DESCRIBE', type, name)) throw denied(principal, 'DESCRIBE', type, name)
-  const topics = only === null ? [...image.topics()] : [image.topicByName(only) ?? []].flat()
-  const moving = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
+  const topics = topicName === null ? [...image.topics()] : [image.topicByName(topicName) ?? []].flat()
+  const movingPartitions = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
     partitions.filter(isReassigning).map(partition => {
       const [from, to] = [originalReplicas(partition), targetReplicas(partition)]
       const { index, leader } = partition
       return { topicId, topic, index, leader, from, to, adding: to.filter(id => !from.includes(id)) }
     })
   )
-  const shown = moving.slice(0, ROWS_MAX)
+  const rows = movingPartitions.slice(0, ROWS_MAX)
   const sizes = await collectSizes(
     context.replicaSizes,
-    shown.map(each => ({ ...each, brokers: [...new Set([each.leader, ...each.adding])] }))
+    rows.map(each => ({ ...each, brokers: [...new Set([each.leader, ...each.adding])] }))
   )
-  const reassignments = shown.map((each): Reassignment => {
+  const reassignments = rows.map((each): Reassignment => {
     const { topic, index: partition, from, to } = each
     const size = sizes.get(each, each.leader)
-    const copies = each.adding.map(id => sizes.get(each, id))
-    if (size === null || copies.includes(null)) return { topic, partition, from, to, progress: null }
-    const copied = copies.reduce<number>((sum, bytes) => sum + Math.min(size, bytes ?? 0), 0)
-    return { topic, partition, from, to, progress: { copied, total: size * copies.length } }
+    const newReplicaSizes = each.adding.map(id => sizes.get(each, id))
+    if (size === null || newReplicaSizes.includes(null)) return { topic, partition, from, to, progress: null }
+    const copied = newReplicaSizes.reduce<number>((sum, bytes) => sum + Math.min(size, bytes ?? 0), 0)
+    return { topic, partition, from, to, progress: { copied, total: size * newReplicaSizes.length } }
   })
-  return { reassignments, total: moving.length, throttle: throttleOf(image), missingBrokers: sizes.missingBrokers }
+  return {
+    reassignments,
+    total: movingPartitions.length,
+    throttle: throttleOf(image),
+    missingBrokers: sizes.missingBrokers
+  }
 }

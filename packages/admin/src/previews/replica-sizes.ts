@@ -5,7 +5,8 @@ export interface PartitionId {
 }
 
 /**
- * Reads replica sizes from one broker, in order. A size is null without an open log; the result, without a response.
+ * Reads replica sizes from one broker, in request order. A size is null if the replica's log is not open. The result is
+ * null if the broker does not respond.
  */
 export type ReplicaSizeSource = (
   brokerId: number,
@@ -21,10 +22,10 @@ export interface ReplicaSizes {
 /** Skips the broker id −1, which is the leader of an offline partition. */
 export async function collectSizes(
   source: ReplicaSizeSource,
-  requested: readonly (PartitionId & { readonly brokers: readonly number[] })[]
+  requests: readonly (PartitionId & { readonly brokers: readonly number[] })[]
 ): Promise<ReplicaSizes> {
   const keyOf = ({ topicId, index }: PartitionId, brokerId: number): string => `${topicId} ${index} ${brokerId}`
-  const replicas = requested.flatMap(({ topicId, index, brokers }) =>
+  const replicas = requests.flatMap(({ topicId, index, brokers }) =>
     brokers.filter(brokerId => brokerId !== -1).map(brokerId => ({ brokerId, partition: { topicId, index } }))
   )
   const sizes = new Map<string, number | null>()
@@ -32,12 +33,12 @@ export async function collectSizes(
   await Promise.all(
     Array.from(
       Map.groupBy(replicas, ({ brokerId }) => brokerId),
-      async ([brokerId, held]) => {
-        const partitions = held.map(({ partition }) => partition)
+      async ([brokerId, brokerReplicas]) => {
+        const partitions = brokerReplicas.map(({ partition }) => partition)
         const response = await source(brokerId, partitions)
         if (response === null) missingBrokers.push(brokerId)
-        for (const [at, partition] of partitions.entries())
-          sizes.set(keyOf(partition, brokerId), response?.[at] ?? null)
+        for (const [position, partition] of partitions.entries())
+          sizes.set(keyOf(partition, brokerId), response?.[position] ?? null)
       }
     )
   )
@@ -52,13 +53,13 @@ export async function measure(
   source: ReplicaSizeSource,
   partitions: readonly (PartitionId & { readonly leader: number; readonly copies: number })[]
 ): Promise<{ readonly bytes: number; readonly unknownPartitions: number }> {
-  const needed = partitions.filter(({ copies }) => copies > 0)
+  const countedPartitions = partitions.filter(({ copies }) => copies > 0)
   const sizes = await collectSizes(
     source,
-    needed.map(partition => ({ ...partition, brokers: [partition.leader] }))
+    countedPartitions.map(partition => ({ ...partition, brokers: [partition.leader] }))
   )
   const total = { bytes: 0, unknownPartitions: 0 }
-  for (const partition of needed) {
+  for (const partition of countedPartitions) {
     const size = sizes.get(partition, partition.leader)
     if (size === null) total.unknownPartitions++
     else total.bytes += size * partition.copies

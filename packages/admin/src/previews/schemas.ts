@@ -27,15 +27,20 @@ export async function planRegisterSchema(context: TaskContext, change: ChangeOf<
     await context.registry('POST', `/compatibility${path}/versions?verbose=true`, body)
   )
   if (!check.is_compatible) throw new ChangeRejected(`The schema is rejected: ${check.messages?.join('; ')}`)
-  const same = bodyIfFound<StoredVersion>(await context.registry('POST', path, body))
-  if (same !== null) throw new ChangeRejected(`Nothing would change: this schema is already version ${same.version}.`)
+  const existingVersion = bodyIfFound<StoredVersion>(await context.registry('POST', path, body))
+  if (existingVersion !== null)
+    throw new ChangeRejected(`Nothing would change: this schema is already version ${existingVersion.version}.`)
   const versions = bodyIfFound<number[]>(await context.registry('GET', `${path}/versions`)) ?? []
-  const latest = versions.at(-1)
-  const isUnchecked = latest !== undefined && (await visibleLevel(context, subject)) === 'NONE'
+  const latestVersion = versions.at(-1)
+  const isUnchecked = latestVersion !== undefined && (await visibleLevel(context, subject)) === 'NONE'
   return {
     change,
     differences: [
-      { name: subject, before: latest === undefined ? null : `version ${latest}`, after: `new ${schemaType} version` }
+      {
+        name: subject,
+        before: latestVersion === undefined ? null : `version ${latestVersion}`,
+        after: `new ${schemaType} version`
+      }
     ],
     warnings: isUnchecked
       ? ['The compatibility level is NONE: consumers may fail to read records of this version.']
@@ -55,28 +60,35 @@ export async function planCompatibility(context: TaskContext, change: ChangeOf<'
     throw new ChangeRejected(`The compatibility level must be one of ${[...LEVELS.keys()].join(', ')}.`)
   }
   const path = registryPath('config', subject ?? '')
-  const own = bodyIfFound<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
-  if (own === level) throw new ChangeRejected('Nothing would change: this level is already set.')
-  const before = own ?? (await visibleLevel(context, subject))
-  const after = level ?? (await visibleLevel(context, null))
+  const configuredLevel = bodyIfFound<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
+  if (configuredLevel === level) throw new ChangeRejected('Nothing would change: this level is already set.')
+  const oldLevel = configuredLevel ?? (await visibleLevel(context, subject))
+  const newLevel = level ?? (await visibleLevel(context, null))
   const guarantees = (name: string | null): readonly string[] => LEVELS.get(name ?? '') ?? []
-  const lost = guarantees(before).filter(each => !guarantees(after).includes(each))
+  const lostGuarantees = guarantees(oldLevel).filter(each => !guarantees(newLevel).includes(each))
   const warnings =
-    lost.length === 0 ? [] : [`New versions may no longer be checked for ${lost.join(' or ')} compatibility.`]
+    lostGuarantees.length === 0
+      ? []
+      : [`New versions may no longer be checked for ${lostGuarantees.join(' or ')} compatibility.`]
   if (subject === null) warnings.push('The default applies to every subject without a level of its own.')
   if (level === null)
     warnings.push('This removes the whole configuration of the subject, including any alias and rules.')
-  const shown = (name: string | null, isOwn: boolean): string => `${name ?? ''}${isOwn ? '' : ' (default)'}`.trim()
+  const levelText = (name: string | null, isOverride: boolean): string =>
+    `${name ?? ''}${isOverride ? '' : ' (default)'}`.trim()
   return {
     change,
     differences: [
-      { name: subject ?? 'Default level', before: shown(before, own !== null), after: shown(after, level !== null) }
+      {
+        name: subject ?? 'Default level',
+        before: levelText(oldLevel, configuredLevel !== null),
+        after: levelText(newLevel, level !== null)
+      }
     ],
     warnings,
     async apply() {
-      const sent =
+      const response =
         level === null ? context.registry('DELETE', path) : context.registry('PUT', path, { compatibility: level })
-      bodyOf(await sent)
+      bodyOf(await response)
       return `Set the compatibility level of ${subject ?? 'the registry'} to ${level ?? 'the default'}.`
     }
   }
@@ -86,11 +98,11 @@ export async function planDeleteSchema(context: TaskContext, change: ChangeOf<'d
   const { subject, version } = change
   await requireWritable(context, 'DELETE', subject)
   const path = registryPath('subjects', subject)
-  const all = bodyOf<number[]>(await context.registry('GET', `${path}/versions`))
-  if (version !== null && !all.includes(version)) {
+  const allVersions = bodyOf<number[]>(await context.registry('GET', `${path}/versions`))
+  if (version !== null && !allVersions.includes(version)) {
     throw new ChangeRejected(`Subject ${subject} has no version ${version}.`, NOT_FOUND)
   }
-  const versions = version === null ? all : [version]
+  const versions = version === null ? allVersions : [version]
   if (context.isPreview) await requireUnreferenced(context, change, versions)
   return {
     change,
@@ -99,7 +111,7 @@ export async function planDeleteSchema(context: TaskContext, change: ChangeOf<'d
       'This is a soft delete: consumers can still fetch the schemas by id, but producers that look them up by subject will fail.'
     ],
     ...(version === null && { confirmation: subject }),
-    basis: all,
+    basis: allVersions,
     async apply() {
       bodyOf(await context.registry('DELETE', version === null ? path : `${path}/versions/${version}`))
       return `Deleted ${version === null ? 'all versions' : `version ${version}`} of ${subject}.`
@@ -126,8 +138,9 @@ async function requireUnreferenced(
 
 /** The mode is checked only if the caller may describe it. The registry checks it again in any case. */
 async function requireWritable(context: TaskContext, operation: Operation, subject: string | null): Promise<void> {
-  const bare = subject?.replace(/^:\.[^:]*:/, '') ?? ''
-  const [type, name] = bare === '' ? (['CLUSTER', CLUSTER_NAME] as const) : (['SUBJECT', bare] as const)
+  const unqualifiedSubject = subject?.replace(/^:\.[^:]*:/, '') ?? ''
+  const [type, name] =
+    unqualifiedSubject === '' ? (['CLUSTER', CLUSTER_NAME] as const) : (['SUBJECT', unqualifiedSubject] as const)
   if (!context.isAllowedOverHttp(operation, type, name)) throw denied(context.principal, operation, type, name)
   const path = registryPath('mode', subject ?? '')
   const { mode = '' } = (await context.registry('GET', `${path}?defaultToGlobal=true`)).json as { mode?: string }

@@ -10,9 +10,10 @@ export function configWarnings(before: Values | null, after: Values, replication
   const warnings = before === null ? [] : dataLossWarnings(before, after)
   const minIsr = Number(after.get('min.insync.replicas') ?? Number.NaN)
   if (isChanged('min.insync.replicas') && replicationFactor > 1) {
-    const former = before === null ? Math.min(2, replicationFactor - 1) : Number(before.get('min.insync.replicas'))
+    const previousMinIsr =
+      before === null ? Math.min(2, replicationFactor - 1) : Number(before.get('min.insync.replicas'))
     if (minIsr >= replicationFactor) warnings.push(minIsrWarning(minIsr, replicationFactor))
-    else if (minIsr < former) {
+    else if (minIsr < previousMinIsr) {
       warnings.push(`Reduced durability: a write with acks=all may be stored on only ${counted(minIsr, 'replica')}.`)
     }
   }
@@ -31,10 +32,10 @@ export function minIsrWarning(minIsr: number, replicationFactor: number): string
 }
 
 function dataLossWarnings(before: Values, after: Values): string[] {
-  const has = (values: Values, policy: string): boolean => values.get('cleanup.policy')?.includes(policy) === true
+  const hasPolicy = (values: Values, policy: string): boolean => values.get('cleanup.policy')?.includes(policy) === true
   const limit = (values: Values, name: string): number => {
     const value = Number(values.get(name) ?? -1)
-    return value < 0 || !has(values, 'delete') ? Number.POSITIVE_INFINITY : value
+    return value < 0 || !hasPolicy(values, 'delete') ? Number.POSITIVE_INFINITY : value
   }
   const warnings: string[] = []
   if (limit(after, 'retention.ms') < limit(before, 'retention.ms')) {
@@ -46,7 +47,7 @@ function dataLossWarnings(before: Values, after: Values): string[] {
   if (before.get('remote.storage.enable') === 'true' && after.get('remote.storage.enable') !== 'true') {
     warnings.push('Data loss: records that are only in the object store will be deleted.')
   }
-  if (has(after, 'compact') && !has(before, 'compact')) {
+  if (hasPolicy(after, 'compact') && !hasPolicy(before, 'compact')) {
     warnings.push('Data loss: compaction keeps only the latest record of each key. Records without a key are rejected.')
   }
   return warnings

@@ -18,25 +18,25 @@ import { originalReplicas } from './reassignments.ts'
 import { measure } from './replica-sizes.ts'
 import { configWarnings, type Values } from './topic-warnings.ts'
 
-export async function planCreateTopic(context: TaskContext, requested: ChangeOf<'create-topic'>): Promise<Plan> {
-  const { topic: name } = requested
+export async function planCreateTopic(context: TaskContext, requestedChange: ChangeOf<'create-topic'>): Promise<Plan> {
+  const { topic: name } = requestedChange
   if (!context.access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)) {
     requirePermission(context, 'CREATE', 'TOPIC', name)
   }
-  const send = async ({ partitions, replicationFactor, configs }: typeof requested, validateOnly: boolean) => {
+  const send = async ({ partitions, replicationFactor, configs }: typeof requestedChange, validateOnly: boolean) => {
     const topic = { name, partitions, replicationFactor, configs: configChangesOf(configs) }
     const topics = await createTopics(context.sender, [topic], validateOnly)
     requireSuccess(topics)
     return topics[0]
   }
   // The response has the defaults, unless the caller lacks DESCRIBE_CONFIGS.
-  const validated = context.isPreview ? await send(requested, true) : undefined
-  const known = (count = -1): number | null => (count > 0 ? count : null)
-  const partitions = requested.partitions ?? known(validated?.numPartitions)
-  const replicationFactor = requested.replicationFactor ?? known(validated?.replicationFactor)
-  const change = { ...requested, partitions, replicationFactor }
-  const own = new Map(requested.configs)
-  const values = [...valuesOf(context, own)].filter(([key]) => own.has(key))
+  const validationResult = context.isPreview ? await send(requestedChange, true) : undefined
+  const positiveOrNull = (count = -1): number | null => (count > 0 ? count : null)
+  const partitions = requestedChange.partitions ?? positiveOrNull(validationResult?.numPartitions)
+  const replicationFactor = requestedChange.replicationFactor ?? positiveOrNull(validationResult?.replicationFactor)
+  const change = { ...requestedChange, partitions, replicationFactor }
+  const overrides = new Map(requestedChange.configs)
+  const values = [...valuesOf(context, overrides)].filter(([key]) => overrides.has(key))
   const isUnreplicated = replicationFactor === 1 && context.image.brokers.size > 1
   return {
     change,
@@ -61,26 +61,30 @@ export async function planCreateTopic(context: TaskContext, requested: ChangeOf<
 
 export async function planTopicConfigs(
   context: TaskContext,
-  requested: ChangeOf<'alter-topic-configs'>
+  requestedChange: ChangeOf<'alter-topic-configs'>
 ): Promise<Plan> {
-  requireConfigAccess(context, 'TOPIC', requested.topic)
-  const topic = requireTopic(context, requested.topic)
-  const own = context.topicRules.overridesOf(topic)
-  const configs = requested.configs.filter(([name, value]) => value !== (own.get(name) ?? null))
+  requireConfigAccess(context, 'TOPIC', requestedChange.topic)
+  const topic = requireTopic(context, requestedChange.topic)
+  const oldOverrides = context.topicRules.overridesOf(topic)
+  const configs = requestedChange.configs.filter(([name, value]) => value !== (oldOverrides.get(name) ?? null))
   if (configs.length === 0) throw new ChangeRejected('Nothing would change: the topic already has this configuration.')
   const update = { type: ConfigResourceType.topic, name: topic.name, changes: configChangesOf(configs) }
   if (context.isPreview) requireSuccess(await incrementalAlterConfigs(context.sender, [update], true))
-  const next = new Map(own)
+  const newOverrides = new Map(oldOverrides)
   for (const [name, value] of configs) {
-    if (value === null) next.delete(name)
-    else next.set(name, value)
+    if (value === null) newOverrides.delete(name)
+    else newOverrides.set(name, value)
   }
-  const [before, after] = [valuesOf(context, own, topic), valuesOf(context, next, topic)]
-  const shown = (name: string, values: Values, overrides: Values): string =>
+  const [before, after] = [valuesOf(context, oldOverrides, topic), valuesOf(context, newOverrides, topic)]
+  const valueText = (name: string, values: Values, overrides: Values): string =>
     `${values.get(name) ?? ''}${overrides.has(name) ? '' : ' (default)'}`.trim()
   return {
-    change: { ...requested, configs },
-    differences: configs.map(([name]) => ({ name, before: shown(name, before, own), after: shown(name, after, next) })),
+    change: { ...requestedChange, configs },
+    differences: configs.map(([name]) => ({
+      name,
+      before: valueText(name, before, oldOverrides),
+      after: valueText(name, after, newOverrides)
+    })),
     warnings: [...internalWarnings(context, topic), ...configWarnings(before, after, lowestReplicationFactor(topic))],
     basis: topic.id,
     async apply() {
@@ -119,7 +123,7 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
   }
   const topic = requireTopic(context, change.topic)
   const { id: topicId, name, partitions } = topic
-  const measured = partitions.map(({ index, leader }) => ({ topicId, index, leader, copies: 1 }))
+  const partitionsToDelete = partitions.map(({ index, leader }) => ({ topicId, index, leader, copies: 1 }))
   return {
     change,
     differences: [{ name: 'Topic', before: `${name}, ${counted(partitions.length, 'partition')}`, after: null }],
@@ -128,7 +132,9 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
       'Data loss: all records of the topic, and the offsets that groups have committed for it, are deleted permanently.'
     ],
     confirmation: name,
-    ...(context.isPreview && { volume: { action: 'delete', ...(await measure(context.replicaSizes, measured)) } }),
+    ...(context.isPreview && {
+      volume: { action: 'delete', ...(await measure(context.replicaSizes, partitionsToDelete)) }
+    }),
     basis: topicId,
     async apply() {
       // Deletes by topic id, so that a topic that was just recreated with the same name is not deleted.
@@ -139,12 +145,12 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
   }
 }
 
-function valuesOf({ topicRules }: TaskContext, own: ReadonlyMap<string, string>, topic?: TopicImage): Values {
-  return new Map(topicRules.effectiveConfigs(own, topic).map(({ name, value }) => [name, value]))
+function valuesOf({ topicRules }: TaskContext, overrides: ReadonlyMap<string, string>, topic?: TopicImage): Values {
+  return new Map(topicRules.effectiveConfigs(overrides, topic).map(({ name, value }) => [name, value]))
 }
 
 function lowestReplicationFactor({ partitions }: TopicImage): number {
-  return partitions.reduce((least, each) => Math.min(least, originalReplicas(each).length), Number.POSITIVE_INFINITY)
+  return partitions.reduce((min, each) => Math.min(min, originalReplicas(each).length), Number.POSITIVE_INFINITY)
 }
 
 function internalWarnings({ topicRules }: TaskContext, { name }: TopicImage): string[] {

@@ -7,16 +7,16 @@ import { requirePermission, requireSuccess, type TaskContext } from './context.t
 export async function planSetPassword(context: TaskContext, change: ChangeOf<'set-password'>): Promise<Plan> {
   requirePermission(context, 'ALTER')
   const { user, isNew } = change
-  const existing = context.image.scramUsers.mechanismsOf(user)
-  if (isNew && existing.length > 0) throw new ChangeRejected(`User ${user} already exists.`, 409)
-  if (!isNew && existing.length === 0) throw new ChangeRejected(`User ${user} does not exist.`, 404)
+  const userMechanisms = context.image.scramUsers.mechanismsOf(user)
+  if (isNew && userMechanisms.length > 0) throw new ChangeRejected(`User ${user} already exists.`, 409)
+  if (!isNew && userMechanisms.length === 0) throw new ChangeRejected(`User ${user} does not exist.`, 404)
   const warnings = isNew ? [] : ['Clients that use the old password will fail to authenticate when they reconnect.']
   if (context.superUsers.has(`User:${user}`)) warnings.push(`User:${user} is a super user.`)
   return {
     change,
     differences: ALL_MECHANISMS.map(mechanism => ({
       name: `${user}, ${mechanism}`,
-      before: existing.includes(mechanism) ? 'current password' : null,
+      before: userMechanisms.includes(mechanism) ? 'current password' : null,
       after: 'new password'
     })),
     warnings,
@@ -33,8 +33,8 @@ export async function planDeleteUser(context: TaskContext, change: ChangeOf<'del
   requirePermission(context, 'ALTER')
   const { user } = change
   const principal = `User:${user}`
-  const existing = context.image.scramUsers.mechanismsOf(user)
-  if (existing.length === 0) throw new ChangeRejected(`User ${user} does not exist.`, 404)
+  const userMechanisms = context.image.scramUsers.mechanismsOf(user)
+  if (userMechanisms.length === 0) throw new ChangeRejected(`User ${user} does not exist.`, 404)
   const aclCount = [...context.image.acls.all()].filter(rule => rule.principal === principal).length
   const warnings = ['New connections of this user will fail to authenticate. Open connections stay open.']
   if (principal === context.principal) warnings.push('You are logged in as this user, and will lock yourself out.')
@@ -43,7 +43,7 @@ export async function planDeleteUser(context: TaskContext, change: ChangeOf<'del
     warnings.push(`${principal} keeps ${counted(aclCount, 'ACL')}, which a new user of this name inherits.`)
   return {
     change,
-    differences: existing.map(mechanism => ({
+    differences: userMechanisms.map(mechanism => ({
       name: `${user}, ${mechanism}`,
       before: 'current password',
       after: null
@@ -51,7 +51,7 @@ export async function planDeleteUser(context: TaskContext, change: ChangeOf<'del
     warnings,
     basis: saltsOf(context, user),
     async apply() {
-      requireSuccess(await alterCredentials(context.sender, [{ name: user, mechanisms: existing }]))
+      requireSuccess(await alterCredentials(context.sender, [{ name: user, mechanisms: userMechanisms }]))
       return `Deleted user ${user}.`
     }
   }

@@ -34,7 +34,7 @@ export interface ConfigUpdate extends ConfigResource {
 
 export type ConfigEntry = DescribeConfigsResponse['results'][number]['configs'][number]
 
-/** In words, for messages: `topic orders`, `group billing`, `broker 1`, `all brokers`. */
+/** Describes a resource for messages: `topic orders`, `group billing`, `broker 1`, `all brokers`. */
 export function configResourceText({ type, name }: ConfigResource): string {
   if (type === ConfigResourceType.topic) return `topic ${name}`
   if (type === ConfigResourceType.group) return `group ${name}`
@@ -56,7 +56,7 @@ export async function describeConfigs(
 
 const NO_EFFECT = /^No effect:|has no effect in StreamBus/
 
-/** Those of `names` that the broker describes as having no effect. */
+/** The settings in `names` that the broker describes as having no effect. */
 export async function settingsWithoutEffect(
   cluster: ClusterClient,
   resource: ConfigResource,
@@ -143,7 +143,7 @@ export interface ConfigValue {
 
 export type Configs = ReadonlyMap<string, ConfigValue>
 
-/** Reassignment tools set and remove these, so they are neither exported nor pruned. */
+/** Matches replication throttle configs. Reassignment tools manage them, so they are not exported or pruned. */
 export const THROTTLE_CONFIG = /\.replication\.throttled\./
 const DEFAULT_SOURCE = 5
 const RESOURCES_PER_REQUEST = 200
@@ -152,10 +152,10 @@ export function configsOf(
   kind: ConfigKind,
   entries: readonly { readonly name: string; readonly value: string | null; readonly configSource: number }[]
 ): Configs {
-  const ownSource = OVERRIDE_SOURCES[kind]
+  const overrideSource = OVERRIDE_SOURCES[kind]
   return new Map(
     entries.map(({ name, value, configSource }) => {
-      return [name, { value, isOwn: configSource === ownSource, isBuiltIn: configSource === DEFAULT_SOURCE }]
+      return [name, { value, isOwn: configSource === overrideSource, isBuiltIn: configSource === DEFAULT_SOURCE }]
     })
   )
 }
@@ -167,7 +167,7 @@ export async function readConfigs(
   names: readonly string[],
   onError: (name: string, error: Error) => void
 ): Promise<Map<string, Configs>> {
-  const all = new Map<string, Configs>()
+  const configsByName = new Map<string, Configs>()
   for (let start = 0; start < names.length; start += RESOURCES_PER_REQUEST) {
     const resources = names.slice(start, start + RESOURCES_PER_REQUEST).map(resourceName => {
       return { resourceType: ConfigResourceType[kind], resourceName, configurationKeys: null }
@@ -176,13 +176,13 @@ export async function readConfigs(
       const name = result.resourceName
       try {
         check(`config of ${kind} ${name || 'default'}`, result)
-        all.set(name, configsOf(kind, result.configs))
+        configsByName.set(name, configsOf(kind, result.configs))
       } catch (error) {
         onError(name, error as Error)
       }
     }
   }
-  return all
+  return configsByName
 }
 
 /** The groups that have a config; null if the broker cannot list them, as before Kafka 4.1. */

@@ -44,7 +44,7 @@ export async function readQuotas(sender: Sender): Promise<Map<string, QuotaLimit
   )
 }
 
-/** Equal for equal entities, in any order of their parts. */
+/** A map key for an entity, which does not depend on the order of the entity's parts. */
 export function entityKey(entity: readonly EntityPart[]): string {
   return entity
     .map(({ entityType, entityName }) => JSON.stringify([entityType, entityName]))

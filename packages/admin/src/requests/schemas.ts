@@ -30,7 +30,7 @@ export interface StoredVersion extends SchemaVersion {
 
 export interface Subject {
   readonly config: RegistryConfig
-  /** Oldest first, including soft-deleted ones. */
+  /** The subject's versions, oldest first, including soft-deleted versions. */
   readonly versions: readonly StoredVersion[]
 }
 
@@ -71,21 +71,32 @@ export async function readRegistryConfig(registry: Registry, name: string): Prom
 export async function readSubject(registry: Registry, name: string): Promise<Subject> {
   const path = `${registryPath('subjects', name)}/versions`
   const isContext = /^:\.[^:]*:$/.test(name)
-  const numbers = isContext ? [] : ((await findInRegistry<number[]>(registry, 'GET', `${path}?deleted=true`)) ?? [])
-  const live = new Set(numbers.length === 0 ? [] : await findInRegistry<number[]>(registry, 'GET', path))
+  const versionNumbers = isContext
+    ? []
+    : ((await findInRegistry<number[]>(registry, 'GET', `${path}?deleted=true`)) ?? [])
+  const liveVersions = new Set(versionNumbers.length === 0 ? [] : await findInRegistry<number[]>(registry, 'GET', path))
   const versions: StoredVersion[] = []
-  for (const version of numbers) {
-    const stored = registryBody<VersionResponse>(await registry('GET', `${path}/${version}?deleted=true`))
-    const { id, schemaType = 'AVRO', schema, references = [], metadata, ruleSet } = stored
-    versions.push({ version, id, schemaType, schema, references, metadata, ruleSet, deleted: !live.has(version) })
+  for (const version of versionNumbers) {
+    const response = registryBody<VersionResponse>(await registry('GET', `${path}/${version}?deleted=true`))
+    const { id, schemaType = 'AVRO', schema, references = [], metadata, ruleSet } = response
+    versions.push({
+      version,
+      id,
+      schemaType,
+      schema,
+      references,
+      metadata,
+      ruleSet,
+      deleted: !liveVersions.has(version)
+    })
   }
   return { config: await readRegistryConfig(registry, name), versions }
 }
 
-/** A reference without a context is in the context of its referrer. */
+/** Resolves the subject of a reference. Without a context, it is in the context of the referring subject. */
 export function referencedSubject(referrer: string, subject: string): string {
-  const qualified = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(referrer)?.[0] ?? ''}${subject}`
-  return qualified.replace(/^:\.:/, '')
+  const qualifiedName = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(referrer)?.[0] ?? ''}${subject}`
+  return qualifiedName.replace(/^:\.:/, '')
 }
 
 interface RegistryRequest {

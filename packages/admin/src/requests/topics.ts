@@ -24,7 +24,7 @@ export interface Topic {
 const BROKER_MANAGED_TOPIC =
   /^(__(consumer_offsets|transaction_state|share_group_state|cluster_metadata|remote_log_metadata)|_schemas)$/
 
-/** Includes the schema registry's topic, whose content the section `schemas` covers. */
+/** Whether the broker manages the topic: Kafka's internal topics, and the schema registry's `_schemas`. */
 export function isBrokerManagedTopic(name: string): boolean {
   return BROKER_MANAGED_TOPIC.test(name)
 }

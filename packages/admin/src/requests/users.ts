@@ -61,8 +61,8 @@ export async function alterCredentials(
 /** Yields one batch per mechanism, because Apache Kafka accepts one change per user and request. */
 export function* splitByMechanism(changes: readonly CredentialChange[]): Generator<CredentialChange[]> {
   for (const mechanism of ALL_MECHANISMS) {
-    const affected = changes.filter(({ mechanisms }) => mechanisms.includes(mechanism))
-    if (affected.length > 0) yield affected.map(change => ({ ...change, mechanisms: [mechanism] }))
+    const mechanismChanges = changes.filter(({ mechanisms }) => mechanisms.includes(mechanism))
+    if (mechanismChanges.length > 0) yield mechanismChanges.map(change => ({ ...change, mechanisms: [mechanism] }))
   }
 }
 

@@ -26,7 +26,7 @@ const PARTITIONS_PER_REQUEST = 500
 export interface OpenTransaction extends TopicPartition {
   readonly producerId: number
   readonly producerEpoch: number
-  /** −1: this producer has never ended a transaction here. */
+  /** The coordinator epoch; −1 if the producer has never ended a transaction in this partition. */
   readonly coordinatorEpoch: number
   /** The last stable offset cannot advance beyond this offset. */
   readonly startOffset: number
@@ -47,20 +47,25 @@ export type PartitionsByTopic = ReadonlyMap<string, readonly number[]>
 /** Every partition of the cluster, those of internal topics as well. */
 export async function everyPartition(cluster: ClusterClient): Promise<PartitionsByTopic> {
   const { topics } = await cluster.retry(() => cluster.metadata(null))
-  const named = topics.filter(({ errorCode, name }) => errorCode === 0 && name !== null)
-  return new Map(named.map(({ name, partitions }) => [name as string, partitions.map(each => each.partitionIndex)]))
+  const validTopics = topics.filter(({ errorCode, name }) => errorCode === 0 && name !== null)
+  return new Map(
+    validTopics.map(({ name, partitions }) => [name as string, partitions.map(each => each.partitionIndex)])
+  )
 }
 
 /** Throws BrokerError, also if an open transaction may belong to a coordinator that is offline. */
-export async function findHanging(cluster: ClusterClient, searched: PartitionsByTopic): Promise<HangingSearchResult> {
-  const { open, offline } = await openTransactions(cluster, searched)
+export async function findHanging(
+  cluster: ClusterClient,
+  partitionsToSearch: PartitionsByTopic
+): Promise<HangingSearchResult> {
+  const { open, offline } = await openTransactions(cluster, partitionsToSearch)
   const suspects = open.length === 0 ? [] : await withoutCoordinator(cluster, open)
   if (suspects.length === 0) return { hanging: [], offline }
   // A transaction that completed between the two requests has its marker by now.
-  const second = await openTransactions(cluster, partitionsByTopic(suspects))
-  const stillOpen = new Set(second.open.map(each => `${producerPartitionKey(each)} ${each.startOffset}`))
+  const recheck = await openTransactions(cluster, partitionsByTopic(suspects))
+  const stillOpen = new Set(recheck.open.map(each => `${producerPartitionKey(each)} ${each.startOffset}`))
   const hanging = suspects.filter(each => stillOpen.has(`${producerPartitionKey(each)} ${each.startOffset}`))
-  return { hanging, offline: [...offline, ...second.offline] }
+  return { hanging, offline: [...offline, ...recheck.offline] }
 }
 
 /** Writes an abort marker to one partition, as the coordinator would. Throws BrokerError. */
@@ -81,52 +86,56 @@ export function abortHanging(cluster: ClusterClient, transaction: OpenTransactio
 /** The open transactions that no coordinator has open in their partition. */
 async function withoutCoordinator(
   cluster: ClusterClient,
-  open: readonly OpenTransaction[]
+  candidates: readonly OpenTransaction[]
 ): Promise<OpenTransaction[]> {
-  const producerIds = [...new Set(open.map(({ producerId }) => producerId))]
+  const producerIds = [...new Set(candidates.map(({ producerId }) => producerId))]
   const { transactions, offline } = await listTransactions(cluster, { producerIds })
-  const listed = transactions.filter(isOpen)
+  const ongoingTransactions = transactions.filter(isOpen)
   const targets = new Set<string>()
-  const described = await describeTransactions(
+  const descriptions = await describeTransactions(
     cluster,
-    listed.map(({ transactionalId }) => transactionalId)
+    ongoingTransactions.map(({ transactionalId }) => transactionalId)
   )
-  for (const { producerId, topics } of described) {
+  for (const { producerId, topics } of descriptions) {
     for (const { topic, partitions } of topics)
       for (const partition of partitions) targets.add(producerPartitionKey({ topic, partition, producerId }))
   }
-  const suspects = open.filter(each => !targets.has(producerPartitionKey(each)))
+  const suspects = candidates.filter(each => !targets.has(producerPartitionKey(each)))
   if (suspects.length === 0 || offline.length === 0) return suspects
-  // The offline coordinator may have decided to commit, so an abort could tear the transaction.
+  // The offline coordinator may have decided to commit, so an abort could break the transaction's atomicity.
   const detail = `${offlineText(offline)}, so open transactions cannot be told from hanging ones`
   throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, 'transaction coordinator', detail)
 }
 
 function openTransactions(
   cluster: ClusterClient,
-  searched: PartitionsByTopic
+  partitionsToSearch: PartitionsByTopic
 ): Promise<{ readonly open: OpenTransaction[]; readonly offline: OfflinePartition[] }> {
   return cluster.retry(async () => {
-    const { topics } = await cluster.metadata([...searched.keys()])
-    const offline = offlineIn(topics).filter(({ topic, partition }) => searched.get(topic)?.includes(partition))
-    const found: OpenTransaction[] = []
-    for (const [nodeId, targets] of byLeader(topics, searched)) {
+    const { topics } = await cluster.metadata([...partitionsToSearch.keys()])
+    const offline = offlineIn(topics).filter(({ topic, partition }) =>
+      partitionsToSearch.get(topic)?.includes(partition)
+    )
+    const transactions: OpenTransaction[] = []
+    for (const [nodeId, targets] of byLeader(topics, partitionsToSearch)) {
       const connection = await cluster.node(nodeId)
-      for (let at = 0; at < targets.length; at += PARTITIONS_PER_REQUEST)
-        found.push(...(await describeOpenTransactions(connection, targets.slice(at, at + PARTITIONS_PER_REQUEST))))
+      for (let start = 0; start < targets.length; start += PARTITIONS_PER_REQUEST)
+        transactions.push(
+          ...(await describeOpenTransactions(connection, targets.slice(start, start + PARTITIONS_PER_REQUEST)))
+        )
     }
-    found.sort(byTopicAndPartition)
-    return { open: found, offline }
+    transactions.sort(byTopicAndPartition)
+    return { open: transactions, offline }
   })
 }
 
-/** Offline partitions are skipped. */
-function byLeader(topics: MetadataResponse['topics'], searched: PartitionsByTopic) {
+/** Groups the partitions by leader, and skips offline partitions. */
+function byLeader(topics: MetadataResponse['topics'], partitionsToSearch: PartitionsByTopic) {
   const byNode = new Map<number, TopicPartition[]>()
   for (const { name, partitions } of topics) {
-    const selected = new Set(searched.get(name ?? '') ?? [])
+    const selectedIndexes = new Set(partitionsToSearch.get(name ?? '') ?? [])
     for (const { partitionIndex, leaderId } of partitions) {
-      if (leaderId < 0 || !selected.has(partitionIndex)) continue
+      if (leaderId < 0 || !selectedIndexes.has(partitionIndex)) continue
       const targets = byNode.get(leaderId) ?? []
       byNode.set(leaderId, targets)
       targets.push({ topic: name ?? '', partition: partitionIndex })
@@ -146,13 +155,15 @@ async function describeOpenTransactions(
     partitions.flatMap(({ partitionIndex: partition, errorCode, errorMessage, activeProducers }) => {
       // The topic may have been deleted since the Metadata response.
       if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return []
-      const what = `producers of partition ${partition} of topic ${topic}`
-      if (errorCode !== 0) throw new BrokerError(errorByCode(errorCode), what, errorMessage)
-      const open = activeProducers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
-      return open.map(({ producerId, producerEpoch, coordinatorEpoch, currentTxnStartOffset, lastTimestamp }) => {
-        const transaction = { topic, partition, producerId, producerEpoch, coordinatorEpoch }
-        return { ...transaction, startOffset: currentTxnStartOffset, lastTimestampMs: lastTimestamp }
-      })
+      const resource = `producers of partition ${partition} of topic ${topic}`
+      if (errorCode !== 0) throw new BrokerError(errorByCode(errorCode), resource, errorMessage)
+      const transactionalProducers = activeProducers.filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+      return transactionalProducers.map(
+        ({ producerId, producerEpoch, coordinatorEpoch, currentTxnStartOffset, lastTimestamp }) => {
+          const transaction = { topic, partition, producerId, producerEpoch, coordinatorEpoch }
+          return { ...transaction, startOffset: currentTxnStartOffset, lastTimestampMs: lastTimestamp }
+        }
+      )
     })
   )
 }

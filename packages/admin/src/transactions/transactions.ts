@@ -30,7 +30,7 @@ export interface TransactionList {
 export interface TransactionDescription extends ListedTransaction {
   readonly producerEpoch: number
   readonly timeoutMs: number
-  /** Wall time; null: no transaction has begun yet. */
+  /** The wall-clock start time of the transaction; null if no transaction has begun yet. */
   readonly startedMs: number | null
   /** The partitions that the open transaction has written to. */
   readonly topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
@@ -63,15 +63,15 @@ export async function listTransactions(
     const { topics } = await cluster.metadata([STATE_TOPIC])
     // A response with topics may still list a broker that was fenced recently.
     const { brokers } = await cluster.metadata([])
-    const found: ListedTransaction[] = []
+    const entries: ListedTransaction[] = []
     for (const { nodeId: coordinator } of brokers) {
       const response = await (await cluster.node(coordinator)).send(listTransactionsApi, request)
       check(`transactions of broker ${coordinator}`, response)
       for (const { transactionalId, producerId, transactionState: state } of response.transactionStates)
-        found.push({ transactionalId, state, producerId, coordinator })
+        entries.push({ transactionalId, state, producerId, coordinator })
     }
-    found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
-    return { transactions: found, offline: offlineIn(topics) }
+    entries.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+    return { transactions: entries, offline: offlineIn(topics) }
   })
 }
 
@@ -82,8 +82,10 @@ export function describeTransactions(
 ): Promise<TransactionDescription[]> {
   const describe = async (...[connection, { nodeId, keys }]: Parameters<Parameters<typeof fromCoordinators>[2]>) => {
     const { transactionStates } = await connection.send(describeTransactionsApi, { transactionalIds: [...keys] })
-    const known = transactionStates.filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND.code)
-    return known.map(response => descriptionOf(response, nodeId))
+    const existingStates = transactionStates.filter(
+      ({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND.code
+    )
+    return existingStates.map(response => descriptionOf(response, nodeId))
   }
   return fromCoordinators(cluster, transactionalIds, describe, 'transaction')
 }
@@ -105,12 +107,14 @@ function descriptionOf(
 }
 
 /** Throws BrokerError unless the transaction is in state Ongoing. */
-export function requireOngoing(id: string, described: readonly TransactionDescription[]): TransactionDescription {
-  const found = described.find(({ transactionalId }) => transactionalId === id)
-  if (found === undefined) throw unknownTransaction(id)
-  if (found.state === 'Ongoing') return found
-  const why = isOpen(found) ? `is already completing: ${found.state}` : `has no open transaction: ${found.state}`
-  throw new BrokerError(Errors.INVALID_TXN_STATE, `transactional id ${id}`, why)
+export function requireOngoing(id: string, descriptions: readonly TransactionDescription[]): TransactionDescription {
+  const transaction = descriptions.find(({ transactionalId }) => transactionalId === id)
+  if (transaction === undefined) throw unknownTransaction(id)
+  if (transaction.state === 'Ongoing') return transaction
+  const detail = isOpen(transaction)
+    ? `is already completing: ${transaction.state}`
+    : `has no open transaction: ${transaction.state}`
+  throw new BrokerError(Errors.INVALID_TXN_STATE, `transactional id ${id}`, detail)
 }
 
 /** InitProducerId bumps the epoch, which makes the coordinator abort the open transaction. */
@@ -121,7 +125,7 @@ export async function fenceProducer(
   await cluster.retry(() => initProducerId(cluster, transactionalId, timeoutMs))
 }
 
-const NAMED_MAX = 20
+const NAMES_MAX = 20
 
 export interface OfflinePartition {
   readonly topic: string
@@ -142,15 +146,15 @@ export function offlineIn(topics: MetadataResponse['topics']): OfflinePartition[
 }
 
 /** Describes offline partitions, such as `orders:0, orders:3 are offline (assigned to broker 2)`. */
-export function offlineText(offline: readonly OfflinePartition[]): string {
-  const names = offline.slice(0, NAMED_MAX).map(({ topic, partition }) => `${printable(topic)}:${partition}`)
-  const more = offline.length > NAMED_MAX ? ` and ${offline.length - NAMED_MAX} more` : ''
-  const brokers = [...new Set(offline.flatMap(({ replicas }) => replicas))].sort((a, b) => a - b)
-  const verb = offline.length === 1 ? 'is' : 'are'
-  return `${names.join(', ')}${more} ${verb} offline (assigned to broker ${brokers.join(', ')})`
+export function offlineText(offlinePartitions: readonly OfflinePartition[]): string {
+  const names = offlinePartitions.slice(0, NAMES_MAX).map(({ topic, partition }) => `${printable(topic)}:${partition}`)
+  const omittedText = offlinePartitions.length > NAMES_MAX ? ` and ${offlinePartitions.length - NAMES_MAX} more` : ''
+  const brokers = [...new Set(offlinePartitions.flatMap(({ replicas }) => replicas))].sort((a, b) => a - b)
+  const verb = offlinePartitions.length === 1 ? 'is' : 'are'
+  return `${names.join(', ')}${omittedText} ${verb} offline (assigned to broker ${brokers.join(', ')})`
 }
 
 /** A notice that the result lacks the offline partitions; empty if there are none. */
-export function offlineNotice(offline: readonly OfflinePartition[]): string[] {
-  return offline.length === 0 ? [] : [`partial result: ${offlineText(offline)}`]
+export function offlineNotice(offlinePartitions: readonly OfflinePartition[]): string[] {
+  return offlinePartitions.length === 0 ? [] : [`partial result: ${offlineText(offlinePartitions)}`]
 }

@@ -7,7 +7,10 @@ import type { Inputs } from './yaml-value.ts'
 
 /** `bytes` replaces the file's content, for standard input. Throws SpecError. */
 export function loadSpec(file: string, env: Inputs['env'], bytes: Uint8Array = read(file)): Spec {
-  return parseSpec(bytes, file, { env, readFile: other => readFileSync(path.resolve(path.dirname(file), other)) })
+  return parseSpec(bytes, file, {
+    env,
+    readFile: relativePath => readFileSync(path.resolve(path.dirname(file), relativePath))
+  })
 }
 
 function read(file: string): Uint8Array {

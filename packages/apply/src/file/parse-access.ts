@@ -108,20 +108,20 @@ function clusterNames(cluster: YamlValue | undefined): string[] {
 }
 
 export function parseQuotas(quotas: YamlValue): QuotaSpec[] {
-  const seen = new Map<string, string>()
+  const positionsByEntity = new Map<string, string>()
   const entityKeys = Object.values(ENTITY_KEYS).flat()
   return quotas.items().map(quota => {
     const fields = quota.fields([...entityKeys, 'limits'])
-    const entity = Object.entries(ENTITY_KEYS).flatMap(([entityType, [one, each]]) => {
-      const [entityName = null, isDefault] = [fields[one]?.text(), fields[each]?.boolean() === true]
-      if (entityName !== null && isDefault) quota.fail(`${one} and ${each} are mutually exclusive`)
+    const entity = Object.entries(ENTITY_KEYS).flatMap(([entityType, [nameKey, defaultKey]]) => {
+      const [entityName = null, isDefault] = [fields[nameKey]?.text(), fields[defaultKey]?.boolean() === true]
+      if (entityName !== null && isDefault) quota.fail(`${nameKey} and ${defaultKey} are mutually exclusive`)
       return entityName !== null || isDefault ? [{ entityType, entityName }] : []
     })
     if (entity.length === 0) quota.fail(`a quota needs an entity: ${entityKeys.join(', ')}`)
     if (fields.limits === undefined) quota.fail('a quota needs limits, such as producer_byte_rate')
-    const other = seen.get(entityKey(entity))
-    if (other !== undefined) quota.fail(`this entity already has a quota at ${other}`)
-    seen.set(entityKey(entity), quota.at)
+    const duplicatePosition = positionsByEntity.get(entityKey(entity))
+    if (duplicatePosition !== undefined) quota.fail(`this entity already has a quota at ${duplicatePosition}`)
+    positionsByEntity.set(entityKey(entity), quota.at)
     const limits = [...(fields.limits?.entries() ?? [])].map(([key, value]) => [key, parseLimit(key, value)] as const)
     return { at: quota.at, entity, limits: new Map(limits) }
   })

@@ -18,16 +18,16 @@ const VERSION_KEYS = [
 ] as const
 
 export function parseSchemas(schemas: YamlValue, inputs: Inputs): SchemasSpec {
-  const { subjects, ...global } = schemas.fields(['compatibility', 'config', 'subjects'])
+  const { subjects, ...globalFields } = schemas.fields(['compatibility', 'config', 'subjects'])
   const parseSubject = ([name, subject]: [string, YamlValue]) => {
     if (name === '') subject.fail('the subject name is empty')
-    const { versions, ...own } = subject.fields(['compatibility', 'config', 'versions'])
-    const parsed = (versions?.items() ?? []).map(version => parseVersion(version, inputs))
-    return { name, at: subject.at, config: parseConfig(own), versions: parsed }
+    const { versions, ...configFields } = subject.fields(['compatibility', 'config', 'versions'])
+    const parsedVersions = (versions?.items() ?? []).map(version => parseVersion(version, inputs))
+    return { name, at: subject.at, config: parseConfig(configFields), versions: parsedVersions }
   }
   return {
     at: schemas.at,
-    config: parseConfig(global),
+    config: parseConfig(globalFields),
     subjects: subjects?.isEmpty === false ? [...subjects.entries()].map(parseSubject) : undefined
   }
 }
@@ -44,12 +44,12 @@ function parseVersion(version: YamlValue, inputs: Inputs): SchemaVersion & Locat
   const deleted = fields.deleted?.boolean() ?? false
   if (deleted && fields.id === undefined) version.fail('a deleted version needs id and version')
   const path = file?.text() ?? ''
-  const byExtension = /\.proto$/i.test(path) ? 'PROTOBUF' : /\.json$/i.test(path) ? 'JSON' : 'AVRO'
+  const typeByExtension = /\.proto$/i.test(path) ? 'PROTOBUF' : /\.json$/i.test(path) ? 'JSON' : 'AVRO'
   return {
     at: version.at,
     version: fields.version?.integer(),
     id: fields.id?.integer(0),
-    schemaType: fields.type?.oneOf(['AVRO', 'JSON', 'PROTOBUF']) ?? byExtension,
+    schemaType: fields.type?.oneOf(['AVRO', 'JSON', 'PROTOBUF']) ?? typeByExtension,
     schema: schema?.text() ?? (file && referencedText(file, inputs))?.replace(/\r\n?/g, '\n') ?? '',
     references: (fields.references?.items() ?? []).map(parseReference),
     metadata: fields.metadata && parseJson(fields.metadata),

@@ -41,38 +41,41 @@ function positionOf(file: string, { input, index }: RegExpExecArray): string {
 function specOf(text: string, file: string, inputs: Inputs): Spec {
   const problems: Problem[] = []
   const root = parseYaml(text, file, problems)
-  const incomplete = /^# INCOMPLETE: /m.exec(text)
+  const incompleteMarker = /^# INCOMPLETE: /m.exec(text)
   if (root.isEmpty) root.fail(`the file is empty; expected at least one of ${SECTIONS.join(', ')}`)
   const sections = root.fields(SECTIONS)
   // A truncated file or an unfilled template must not prune a whole section.
   const section = (name: (typeof SECTIONS)[number]): YamlValue | undefined =>
     sections[name]?.isEmpty === false ? sections[name] : undefined
-  const parsed = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {
+  const parseSection = <T>(name: (typeof SECTIONS)[number], parse: (value: YamlValue) => T): T | undefined => {
     const value = section(name)
     return value && parse(value)
   }
   const defaults = parseSettings(section('topicDefaults'))
   const spec: Spec = {
     file,
-    incompleteAt: incomplete === null ? undefined : positionOf(file, incomplete),
-    brokerConfig: parsed('brokerConfig', parseSettings),
-    topics: parsed('topics', topics => [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))),
-    groups: parsed('groups', groups =>
+    incompleteAt: incompleteMarker === null ? undefined : positionOf(file, incompleteMarker),
+    brokerConfig: parseSection('brokerConfig', parseSettings),
+    topics: parseSection('topics', topics =>
+      [...topics.entries()].map(([name, each]) => parseTopic(name, each, defaults))
+    ),
+    groups: parseSection('groups', groups =>
       [...groups.entries()].map(([name, group]) => {
         return { name, at: group.at, config: parseSettings(group.fields(['config']).config) }
       })
     ),
-    users: parsed('users', users => parseUsers(users, inputs)),
-    acls: parsed('acls', parseAcls),
-    quotas: parsed('quotas', parseQuotas),
-    schemas: parsed('schemas', schemas => parseSchemas(schemas, inputs))
+    users: parseSection('users', users => parseUsers(users, inputs)),
+    acls: parseSection('acls', parseAcls),
+    quotas: parseSection('quotas', parseQuotas),
+    schemas: parseSection('schemas', schemas => parseSchemas(schemas, inputs))
   }
   if (problems.length === 0 && spec.topics === undefined) {
     section('topicDefaults')?.fail('topicDefaults applies only to the topics of this file; for all, use brokerConfig')
   }
   // A value that could not be read also fails the checks that follow; report the first error at each position.
-  const first = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)
-  if (first.length > 0) throw new SpecError(first.sort((a, b) => a.at.localeCompare(b.at, 'en', { numeric: true })))
+  const firstProblems = [...Map.groupBy(problems, ({ at }) => at).values()].map(([problem]) => problem as Problem)
+  if (firstProblems.length > 0)
+    throw new SpecError(firstProblems.sort((a, b) => a.at.localeCompare(b.at, 'en', { numeric: true })))
   return spec
 }
 
@@ -85,7 +88,7 @@ function textOf(bytes: Uint8Array, file: string): string {
   }
 }
 
-function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec {
+function parseTopic(name: string, topic: YamlValue, topicDefaults: Settings): TopicSpec {
   if (!TOPIC_NAME.test(name)) {
     topic.fail(`'${name}' is not a valid topic name: use 1 to 249 ASCII letters, digits, '.', '_' and '-'`)
   }
@@ -97,7 +100,8 @@ function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec
     partitions: fields.partitions?.integer(),
     replicationFactor: fields.replicationFactor?.integer(1, INT16_MAX),
     config: parseSettings(fields.config),
-    defaults: fields.defaults === undefined ? shared : new Map([...shared, ...parseSettings(fields.defaults)])
+    defaults:
+      fields.defaults === undefined ? topicDefaults : new Map([...topicDefaults, ...parseSettings(fields.defaults)])
   }
 }
 

@@ -5,7 +5,7 @@ import { Document, isScalar, Scalar, visit } from 'yaml'
 import type { QuotaSpec } from '../spec.ts'
 import { ENTITY_KEYS, RESOURCE_KEYS } from './parse-access.ts'
 
-/** These decide which records a topic accepts and keeps, so even their built-in defaults must carry over. */
+/** These configs decide which records a topic accepts and retains, so even their defaults are exported. */
 const DATA_SETTINGS: ReadonlySet<string> = new Set([
   'cleanup.policy',
   'delete.retention.ms',
@@ -44,13 +44,13 @@ export function sorted<T>(entries: Iterable<readonly [string, T]>): (readonly [s
 }
 
 function settingsOf(values: Iterable<readonly [string, string]>): Map<string, unknown> | undefined {
-  const typed = (text: string): unknown =>
+  const toScalar = (text: string): unknown =>
     /^(0|-?[1-9]\d*)$/.test(text) ? BigInt(text) : /^(true|false)$/.test(text) ? text === 'true' : text
-  const entries = sorted(values).map(([name, value]) => [name, typed(value)] as const)
+  const entries = sorted(values).map(([name, value]) => [name, toScalar(value)] as const)
   return entries.length === 0 ? undefined : new Map(entries)
 }
 
-/** The resource's own settings. */
+/** The configs that are overridden on the resource, without sensitive values and replication throttles. */
 export function settingsEntry(configs: Configs): Map<string, unknown> | undefined {
   return settingsOf(
     [...configs].flatMap(([name, { isOwn, value }]) =>
@@ -66,32 +66,32 @@ export function topicEntries(topics: ReadonlyMap<string, Topic>, configs: Readon
       !isOwn && value !== null && (!isBuiltIn || DATA_SETTINGS.has(name)) ? [[name, value] as const] : []
     )
   const candidates = new Map([...topics.keys()].flatMap(inheritedOf))
-  const all = [...topics.keys()].map(topic => configs.get(topic))
-  const shared = new Map(
+  const topicConfigs = [...topics.keys()].map(topic => configs.get(topic))
+  const sharedDefaults = new Map(
     [...candidates].filter(([name, value]) =>
-      all.every(each => each?.get(name)?.isOwn || each?.get(name)?.value === value)
+      topicConfigs.every(each => each?.get(name)?.isOwn || each?.get(name)?.value === value)
     )
   )
   const entries = sorted(topics).map(([name, { partitions, replicationFactor }]) => {
     const config = settingsEntry(configs.get(name) ?? new Map())
-    const defaults = settingsOf(inheritedOf(name).filter(([setting]) => !shared.has(setting)))
+    const defaults = settingsOf(inheritedOf(name).filter(([setting]) => !sharedDefaults.has(setting)))
     return [name, { partitions, replicationFactor, config, defaults }] as const
   })
-  return { topicDefaults: settingsOf(shared), topics: new Map(entries) }
+  return { topicDefaults: settingsOf(sharedDefaults), topics: new Map(entries) }
 }
 
 /** One entry per principal, resource and host. */
 export function aclEntries(rules: readonly AclRule[]): object[] {
   const keyOf = (rule: AclRule): string =>
     JSON.stringify([rule.principal, rule.resourceType, rule.resourceName, rule.patternType, rule.host])
-  return sorted(Map.groupBy(rules, keyOf)).map(([, same]) => {
-    const { principal, resourceType, resourceName, patternType, host } = same[0] as AclRule
+  return sorted(Map.groupBy(rules, keyOf)).map(([, entryRules]) => {
+    const { principal, resourceType, resourceName, patternType, host } = entryRules[0] as AclRule
     const [key = ''] = Object.entries(RESOURCE_KEYS).find(([, type]) => type === resourceType) ?? []
     const operations = (permissionType: AclRule['permission']): string[] | undefined => {
-      const found = same
+      const names = entryRules
         .filter(({ permission }) => permission === permissionType)
         .map(({ operation }) => lower(operation))
-      return found.length === 0 ? undefined : found.sort()
+      return names.length === 0 ? undefined : names.sort()
     }
     return {
       principal,
@@ -106,10 +106,10 @@ export function aclEntries(rules: readonly AclRule[]): object[] {
 
 export function quotaEntries(quotas: ReadonlyMap<string, Omit<QuotaSpec, 'at'>>): object[] {
   return sorted(quotas).map(([, { entity, limits }]) => {
-    const parts = Object.entries(ENTITY_KEYS).flatMap(([type, [one, each]]) =>
+    const parts = Object.entries(ENTITY_KEYS).flatMap(([type, [nameKey, defaultKey]]) =>
       entity
         .filter(({ entityType }) => entityType === type)
-        .map(({ entityName }) => (entityName === null ? [each, true] : [one, entityName]))
+        .map(({ entityName }) => (entityName === null ? [defaultKey, true] : [nameKey, entityName]))
     )
     return { ...Object.fromEntries(parts), limits: new Map(sorted(limits)) }
   })

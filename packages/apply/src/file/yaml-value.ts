@@ -44,7 +44,7 @@ export function parseYaml(text: string, file: string, problems: Problem[]): Yaml
   return new YamlValue({ file, aliases, problems, position, valueCount: 0 }, document.contents, 'the file', 0)
 }
 
-/** Some of the library's messages end with the offending text. */
+/** Removes the source text, which may hold a secret, from the end of a YAML parser message. */
 function withoutSource(message: string): string {
   return message.replace(/: \S.*$/s, '')
 }
@@ -113,11 +113,11 @@ export class YamlValue {
 
   /** Ignores case, hyphens and underscores. */
   oneOf<Word extends string>(words: readonly Word[]): Word {
-    const plain = (word: string): string => word.toLowerCase().replace(/[-_\s]/g, '')
+    const normalize = (word: string): string => word.toLowerCase().replace(/[-_\s]/g, '')
     const text = this.text()
-    const found = words.find(word => plain(word) === plain(text))
-    if (found === undefined) this.fail(`${this.#label} is '${text}'; expected one of ${words.join(', ')}`)
-    return found ?? (words[0] as Word)
+    const match = words.find(word => normalize(word) === normalize(text))
+    if (match === undefined) this.fail(`${this.#label} is '${text}'; expected one of ${words.join(', ')}`)
+    return match ?? (words[0] as Word)
   }
 
   items(): YamlValue[] {
@@ -137,20 +137,20 @@ export class YamlValue {
   /** A mapping with any keys. Supports the merge key `<<`. */
   entries(depth = 0): Map<string, YamlValue> {
     const node = this.#node
-    const own = new Map<string, YamlValue>()
-    const merged: [string, YamlValue][] = []
+    const valuesByKey = new Map<string, YamlValue>()
+    const mergedEntries: [string, YamlValue][] = []
     if (!isMap(node) && !this.isEmpty) this.fail(`${this.#label} must be a mapping`)
     for (const { key, value } of isMap(node) ? node.items : []) {
       const name = this.#child(key, 'a key', key).text()
       const child = this.#child(value, name, key)
       if (isScalar(key) && key.type === 'PLAIN' && name === '<<') {
         if (depth === MERGE_DEPTH_MAX) throw new SpecError([{ at: child.at, message: 'merge keys nest too deeply' }])
-        for (const part of child.oneOrMore()) for (const entry of part.entries(depth + 1)) merged.push(entry)
-      } else if (own.has(name)) child.fail(`${name} appears twice; it is also at ${own.get(name)?.at}`)
-      else own.set(name, child)
+        for (const part of child.oneOrMore()) for (const entry of part.entries(depth + 1)) mergedEntries.push(entry)
+      } else if (valuesByKey.has(name)) child.fail(`${name} appears twice; it is also at ${valuesByKey.get(name)?.at}`)
+      else valuesByKey.set(name, child)
     }
-    for (const [name, child] of merged) if (!own.has(name)) own.set(name, child)
-    return own
+    for (const [name, child] of mergedEntries) if (!valuesByKey.has(name)) valuesByKey.set(name, child)
+    return valuesByKey
   }
 
   /** A mapping with fixed keys. */
@@ -163,8 +163,8 @@ export class YamlValue {
     return fields
   }
 
-  #child(node: unknown, label: string, positioned: unknown): YamlValue {
-    return new YamlValue(this.#source, node, label, (positioned as Node | null)?.range?.[0] ?? this.#offset)
+  #child(node: unknown, label: string, positionNode: unknown): YamlValue {
+    return new YamlValue(this.#source, node, label, (positionNode as Node | null)?.range?.[0] ?? this.#offset)
   }
 }
 

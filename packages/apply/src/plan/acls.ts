@@ -6,35 +6,35 @@ import { change, type Plan } from './plan.ts'
 
 export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: string): Promise<void> {
   const { target } = plan
-  const current = await readAcls(target)
-  if (current === null) {
+  const currentRules = await readAcls(target)
+  if (currentRules === null) {
     if (acls[0] === undefined || plan.options.isAuthorizerOptional === true) return
     const message = 'this cluster has no authorizer and allows everything; set authorizer.class.name or remove the ACLs'
     plan.conflicts.push({ at: acls[0].at, message })
     return
   }
   const hasSubjects = await isStreamBus(target)
-  const supported = acls.filter(({ rule }) => hasSubjects || rule.resourceType !== 'SUBJECT')
-  if (supported.length < acls.length) plan.notes.add('the ACLs on subjects are skipped: Apache Kafka has none')
-  const desired = new Map(supported.map(acl => [ruleKey(acl.rule), acl]))
-  const existing = new Set(current.map(ruleKey))
-  const missing = [...desired].filter(([key]) => !existing.has(key)).map(([, acl]) => acl)
+  const supportedAcls = acls.filter(({ rule }) => hasSubjects || rule.resourceType !== 'SUBJECT')
+  if (supportedAcls.length < acls.length) plan.notes.add('the ACLs on subjects are skipped: Apache Kafka has none')
+  const desiredByKey = new Map(supportedAcls.map(acl => [ruleKey(acl.rule), acl]))
+  const existingKeys = new Set(currentRules.map(ruleKey))
+  const missingAcls = [...desiredByKey].filter(([key]) => !existingKeys.has(key)).map(([, acl]) => acl)
   // A new ACL can revoke the caller's access, so requests are as large as possible and begin with its own grants.
-  const creations = missing
+  const creations = missingAcls
     .sort((a, b) => Number(grantsCaller(plan, b.rule)) - Number(grantsCaller(plan, a.rule)))
     .map(acl => ({ ...acl, change: change('create', 'acl', ruleText(acl.rule)) }))
   const rulesOf = (batch: readonly AclSpec[]): AclRule[] => batch.map(({ rule }) => rule)
   plan.add(creations, batch => createAcls(target, rulesOf(batch)), Infinity)
 
-  const unlisted = plan.pruned(current.filter(rule => !desired.has(ruleKey(rule))))
-  const deletions = unlisted
+  const undeclaredRules = plan.pruned(currentRules.filter(rule => !desiredByKey.has(ruleKey(rule))))
+  const deletions = undeclaredRules
     .filter(rule => !grantsCaller(plan, rule))
     .map(rule => ({
       at: file,
       rule,
       change: { ...change('delete', 'acl', ruleText(rule)), warnings: lostAccess(rule) }
     }))
-  if (deletions.length < unlisted.length) {
+  if (deletions.length < undeclaredRules.length) {
     plan.notes.add(
       target.principal === null
         ? 'ACLs that allow access are not pruned, because your principal is unknown; name it with --principal'
@@ -49,7 +49,10 @@ function lostAccess({ permission, principal }: AclRule): string[] {
   return isForAll ? ['every user without another ACL loses this access, including you'] : []
 }
 
-/** An ACL for all users counts only on the cluster resource, which holds the right to restore any other ACL. */
+/**
+ * Whether the ACL may grant the caller access. A `User:*` ACL counts only on the cluster resource, because cluster
+ * access suffices to restore any other ACL.
+ */
 function grantsCaller({ target }: Plan, { permission, principal, resourceType }: AclRule): boolean {
   if (permission !== 'ALLOW') return false
   return (

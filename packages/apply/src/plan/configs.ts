@@ -40,9 +40,9 @@ const GROUP_LIMIT = /^(group|errors\.deadletterqueue)\./
 const RETENTION = /^(log\.)?retention\.(ms|bytes)$/
 
 /** Whether only another product or version has this topic setting. It is skipped, whereas a typo is an error. */
-export function isForeignSetting(name: string, known: ReadonlyMap<string, unknown>): boolean {
-  const isOwnPrefix = name.startsWith('streambus.') && known.has('streambus.value.schema.validation')
-  return !known.has(name) && !isOwnPrefix && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
+export function isForeignSetting(name: string, knownSettings: ReadonlyMap<string, unknown>): boolean {
+  const isStreamBusSetting = name.startsWith('streambus.') && knownSettings.has('streambus.value.schema.validation')
+  return !knownSettings.has(name) && !isStreamBusSetting && VENDOR_PREFIXES.some(prefix => name.startsWith(prefix))
 }
 
 /** The edits that turn `current` into `desired`. An empty `current` means that the defaults are unknown. */
@@ -51,25 +51,25 @@ export function editsOf(
   { config, defaults = new Map(), neverPruned }: DesiredConfigs,
   current: Configs
 ): Edit[] {
-  // Only a topic is described with all its settings, so only there a missing one is unknown.
+  // DescribeConfigs lists every setting only for topics, so only for a topic is an absent setting unsupported.
   const isComplete = current.has('cleanup.policy')
   const edits: Edit[] = []
   for (const [name, { value }] of new Map([...defaults, ...config])) {
-    const found = current.get(name)
+    const currentConfig = current.get(name)
     if (isComplete && isForeignSetting(name, current)) {
       plan.notes.add(`${name} is skipped: this cluster does not have that setting`)
       continue
     }
-    if (found?.isOwn === true && found.value === null) {
+    if (currentConfig?.isOwn === true && currentConfig.value === null) {
       plan.notes.add(`${name} is left as it is: the cluster does not return its value`)
       continue
     }
-    const before = found?.value ?? null
+    const before = currentConfig?.value ?? null
     const isEffective = before !== null && canonical(before) === canonical(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    if (!isEffective || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, value })
+    if (!isEffective || (needsOverride && currentConfig?.isOwn !== true)) edits.push({ name, before, value })
   }
-  const unlisted = [...current].filter(
+  const undeclaredConfigs = [...current].filter(
     ([name, { isOwn, value }]) =>
       isOwn &&
       value !== null &&
@@ -78,7 +78,10 @@ export function editsOf(
       name !== neverPruned &&
       !THROTTLE_CONFIG.test(name)
   )
-  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, value: null }))]
+  return [
+    ...edits,
+    ...plan.pruned(undeclaredConfigs).map(([name, { value }]) => ({ name, before: value, value: null }))
+  ]
 }
 
 /** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
@@ -110,10 +113,10 @@ function dataLoss({ name, before, value: after }: Edit): string[] {
     return [`disabling ${name} deletes the records that are only in the object store`]
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []
   if (after === null) return [`the default of ${name} may delete records`]
-  const added = canonical(after)
+  const addedPolicies = canonical(after)
     .split(',')
     .filter(policy => before?.includes(policy) !== true)
-  return added.map(policy => `${name} ${policy} removes records that are kept now`)
+  return addedPolicies.map(policy => `${name} ${policy} removes records that are kept now`)
 }
 
 /** Returns the planned edits. */
@@ -145,12 +148,15 @@ export async function planConfigs(plan: Plan, kind: ConfigKind, resources: reado
 }
 
 export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file: string): Promise<void> {
-  const listed = new Set(groups.map(({ name }) => name))
-  const others = plan.options.prune === true ? await configuredGroups(plan.target) : []
-  if (others === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
-  const unlisted = (others ?? []).filter(name => !listed.has(name))
+  const declaredNames = new Set(groups.map(({ name }) => name))
+  const groupsWithConfigs = plan.options.prune === true ? await configuredGroups(plan.target) : []
+  if (groupsWithConfigs === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
+  const undeclaredGroups = (groupsWithConfigs ?? []).filter(name => !declaredNames.has(name))
   const errorCount = plan.errors.length
-  await planConfigs(plan, 'group', [...groups, ...unlisted.map(name => ({ name, at: file, config: new Map() }))])
+  await planConfigs(plan, 'group', [
+    ...groups,
+    ...undeclaredGroups.map(name => ({ name, at: file, config: new Map() }))
+  ])
   // The broker has validated against limits that this plan replaces before it changes the groups.
   for (const error of plan.errors.splice(errorCount)) {
     const words = wordsOf(error.message)

@@ -32,7 +32,7 @@ export interface PlanOptions {
 export interface Item extends Located {
   /** Null if the request is not known to change anything. */
   readonly change: Change | null
-  /** The number of metadata records that it causes. Default: 1. */
+  /** The number of metadata records that the change writes. Default: 1. */
   readonly records?: number
   /** A more exact position for the broker's error message. */
   readonly locate?: (message: string) => string
@@ -96,34 +96,34 @@ export class Plan {
         const [error] = await this.#send(batch, send, false)
         if (error !== undefined) throw new Error(`${error.at}: ${error.message}`)
       }
-      this.steps.push({ changes: batch.flatMap(({ change: planned }) => planned ?? []), run })
+      this.steps.push({ changes: batch.flatMap(({ change: plannedChange }) => plannedChange ?? []), run })
     }
   }
 
   /** Resends the items that fail with a retriable error, for example during a controller failover. */
   async #send<T extends Item>(items: readonly T[], send: Send<T>, validateOnly: boolean): Promise<Problem[]> {
-    const failed = new Map<T, Error>()
-    let pending = items
+    const errorsByItem = new Map<T, Error>()
+    let pendingItems = items
     const attempt = async (): Promise<void> => {
-      const results = await send(pending, validateOnly)
-      for (const [index, item] of pending.entries()) {
-        failed.delete(item)
+      const results = await send(pendingItems, validateOnly)
+      for (const [index, item] of pendingItems.entries()) {
+        errorsByItem.delete(item)
         try {
           check(item.change === null ? 'request' : titleOf(item.change), results[index])
         } catch (error) {
-          failed.set(item, error as Error)
+          errorsByItem.set(item, error as Error)
         }
       }
-      pending = pending.filter(item => isRetriable(failed.get(item)))
-      if (pending.length > 0) throw failed.get(pending[0] as T)
+      pendingItems = pendingItems.filter(item => isRetriable(errorsByItem.get(item)))
+      if (pendingItems.length > 0) throw errorsByItem.get(pendingItems[0] as T)
     }
-    const isItemError = (error: unknown): boolean => [...failed.values()].includes(error as Error)
+    const isItemError = (error: unknown): boolean => [...errorsByItem.values()].includes(error as Error)
     await retry(attempt, { clock: this.target.clock, policy: DEFAULT_RETRY, isWorthRetrying: isItemError }).catch(
       error => {
         if (!isItemError(error)) throw error
       }
     )
-    return [...failed].map(([{ at, locate }, { message }]) => ({ at: locate?.(message) ?? at, message }))
+    return [...errorsByItem].map(([{ at, locate }, { message }]) => ({ at: locate?.(message) ?? at, message }))
   }
 }
 
@@ -147,34 +147,34 @@ export function inOrder<R>(
 }
 
 function batches<T extends Item>(items: readonly T[], itemsMax = ITEMS_PER_REQUEST): T[][] {
-  const all: T[][] = []
+  const requestBatches: T[][] = []
   let records = 0
   for (const item of items) {
-    const last = all.at(-1)
+    const lastBatch = requestBatches.at(-1)
     records += item.records ?? 1
-    if (last !== undefined && last.length < itemsMax && records <= RECORDS_PER_REQUEST) last.push(item)
+    if (lastBatch !== undefined && lastBatch.length < itemsMax && records <= RECORDS_PER_REQUEST) lastBatch.push(item)
     else {
-      all.push([item])
+      requestBatches.push([item])
       records = item.records ?? 1
     }
   }
-  return all
+  return requestBatches
 }
 
 const SIGNS = { create: '+', update: '~', delete: '-' } as const
 
 /** Names come from users and clusters; the caller escapes control characters. */
-export function changeLines(planned: Change): string[] {
+export function changeLines(plannedChange: Change): string[] {
   return [
-    `${SIGNS[planned.action]} ${titleOf(planned)}`,
-    ...planned.details.map(detail => `    ${detail}`),
-    ...planned.warnings.map(warning => `    warning: ${warning}`)
+    `${SIGNS[plannedChange.action]} ${titleOf(plannedChange)}`,
+    ...plannedChange.details.map(detail => `    ${detail}`),
+    ...plannedChange.warnings.map(warning => `    warning: ${warning}`)
   ]
 }
 
 /** Counts the changes by action, such as `2 to create, 1 to update, 0 to delete`. */
 export function summaryOf(changes: readonly Change[]): string {
   return Object.keys(SIGNS)
-    .map(action => `${changes.filter(planned => planned.action === action).length} to ${action}`)
+    .map(action => `${changes.filter(plannedChange => plannedChange.action === action).length} to ${action}`)
     .join(', ')
 }

@@ -3,27 +3,33 @@ import { alterQuotas, entityKey, isStreamBus, readQuotas, userFirst } from '@str
 import type { QuotaSpec } from '../spec.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
-export async function planQuotas(plan: Plan, all: readonly QuotaSpec[], file: string): Promise<void> {
+export async function planQuotas(plan: Plan, declaredQuotas: readonly QuotaSpec[], file: string): Promise<void> {
   const hasIpQuotas = !(await isStreamBus(plan.target))
-  const quotas = all.filter(({ entity }) => hasIpQuotas || entity.every(({ entityType }) => entityType !== 'ip'))
-  if (quotas.length < all.length) plan.notes.add('the IP quotas are skipped: StreamBus has none')
-  const current = await readQuotas(plan.target)
-  const listed = new Set(quotas.map(({ entity }) => entityKey(entity)))
-  const unlisted = [...current]
-    .filter(([key]) => !listed.has(key))
+  const quotas = declaredQuotas.filter(
+    ({ entity }) => hasIpQuotas || entity.every(({ entityType }) => entityType !== 'ip')
+  )
+  if (quotas.length < declaredQuotas.length) plan.notes.add('the IP quotas are skipped: StreamBus has none')
+  const currentQuotas = await readQuotas(plan.target)
+  const declaredKeys = new Set(quotas.map(({ entity }) => entityKey(entity)))
+  const undeclaredQuotas = [...currentQuotas]
+    .filter(([key]) => !declaredKeys.has(key))
     .map(([, { entity }]): QuotaSpec => ({ at: file, entity, limits: new Map() }))
-  const items = [...quotas, ...unlisted].flatMap(({ at, entity, limits }) => {
-    const before = current.get(entityKey(entity))?.limits ?? new Map<string, number>()
+  const items = [...quotas, ...undeclaredQuotas].flatMap(({ at, entity, limits }) => {
+    const oldLimits = currentQuotas.get(entityKey(entity))?.limits ?? new Map<string, number>()
     const ops = [
-      ...[...limits].flatMap(([key, value]) => (before.get(key) === value ? [] : { key, value, remove: false })),
-      ...plan.pruned([...before.keys()].filter(key => !limits.has(key))).map(key => ({ key, value: 0, remove: true }))
+      ...[...limits].flatMap(([key, value]) => (oldLimits.get(key) === value ? [] : { key, value, remove: false })),
+      ...plan
+        .pruned([...oldLimits.keys()].filter(key => !limits.has(key)))
+        .map(key => ({ key, value: 0, remove: true }))
     ]
     if (ops.length === 0) return []
     const name = userFirst(entity)
       .map(({ entityType, entityName }) => (entityName === null ? `each ${entityType}` : `${entityType} ${entityName}`))
       .join(', ')
-    const details = ops.map(op => `${op.key}: ${before.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`)
-    const action = before.size === 0 ? 'create' : limits.size === 0 ? 'delete' : 'update'
+    const details = ops.map(
+      op => `${op.key}: ${oldLimits.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`
+    )
+    const action = oldLimits.size === 0 ? 'create' : limits.size === 0 ? 'delete' : 'update'
     return [{ name: entityKey(entity), at, entity, ops, change: change(action, 'quota', name, details) }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {

@@ -14,7 +14,7 @@ import type { SchemaLog, StoredRecord } from '@streambus/schema-registry/log'
 import type { Problem } from '../spec.ts'
 import { register, type SchemaStep, type SubjectVersion, withReferencesFirst } from './schema-steps.ts'
 
-interface Original {
+interface DryRunSource {
   readonly registry: Registry
   readonly globalConfig: RegistryConfig
   /** The subjects that the steps change. */
@@ -23,15 +23,15 @@ interface Original {
   readonly added: readonly SubjectVersion[]
 }
 
-export async function dryRunSteps(steps: readonly SchemaStep[], original: Original): Promise<Problem[]> {
-  const copy = await copyOf(original)
+export async function dryRunSteps(steps: readonly SchemaStep[], source: DryRunSource): Promise<Problem[]> {
+  const copy = await copyOf(source)
   const problems: Problem[] = []
   for (const { at, run } of steps) await run(copy).catch(({ message }: Error) => problems.push({ at, message }))
   return problems
 }
 
 /** Copies the changed subjects, those that they reference, and those that own an id to be imported. */
-async function copyOf({ registry, globalConfig, current, added }: Original): Promise<Registry> {
+async function copyOf({ registry, globalConfig, current, added }: DryRunSource): Promise<Registry> {
   const names = new Set(current.keys())
   for (const { subject, id, references } of added) {
     for (const reference of references) names.add(referencedSubject(subject, reference.subject))
@@ -53,10 +53,10 @@ async function copyOf({ registry, globalConfig, current, added }: Original): Pro
       for (const reference of version.references) names.add(referencedSubject(name, reference.subject))
     }
   }
-  const ordered = withReferencesFirst(versions)
+  const orderedVersions = withReferencesFirst(versions)
   // Another product may have stored a schema that this registry cannot parse; it then takes no part in the checks.
-  for (const version of ordered) await register(copy, version.subject, version).catch(() => {})
-  for (const { subject, version, deleted } of ordered.reverse()) {
+  for (const version of orderedVersions) await register(copy, version.subject, version).catch(() => {})
+  for (const { subject, version, deleted } of orderedVersions.reverse()) {
     if (deleted) await copy('DELETE', `${registryPath('subjects', subject)}/versions/${version}`)
   }
   for (const name of new Set(added.map(({ subject }) => subject))) {
@@ -78,8 +78,8 @@ export function emptyRegistry(): Registry {
       for (const record of records.slice(fromOffset)) onRecord(record)
       return records.length
     },
-    async append(added) {
-      for (const record of added) records.push({ ...record, offset: records.length, timestampMs: 0 })
+    async append(newRecords) {
+      for (const record of newRecords) records.push({ ...record, offset: records.length, timestampMs: 0 })
     }
   }
   const ignore = (): void => {}

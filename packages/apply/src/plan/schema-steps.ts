@@ -10,7 +10,7 @@ import {
 import type { Located } from '../spec.ts'
 import type { Change } from './plan.ts'
 
-/** Takes the registry as a parameter, so that it can run against a copy first. */
+/** One change to the registry. `run` takes the registry as a parameter, so that a dry run can use a copy. */
 export interface SchemaStep extends Located {
   readonly change: Change | null
   run(registry: Registry): Promise<void>
@@ -19,8 +19,8 @@ export interface SchemaStep extends Located {
 export type SubjectVersion = SchemaVersion & { readonly subject: string }
 
 /** A version with an id needs IMPORT mode, which lasts only for this request. */
-export async function register(registry: Registry, subject: string, desired: SchemaVersion): Promise<void> {
-  const { id, version, schemaType, schema, references, metadata, ruleSet } = desired
+export async function register(registry: Registry, subject: string, schemaVersion: SchemaVersion): Promise<void> {
+  const { id, version, schemaType, schema, references, metadata, ruleSet } = schemaVersion
   const body = { id, version, schemaType, schema, references, metadata, ruleSet }
   const post = async (): Promise<void> =>
     void registryBody(await registry('POST', `${registryPath('subjects', subject)}/versions`, body))
@@ -40,19 +40,19 @@ export async function register(registry: Registry, subject: string, desired: Sch
 
 /** Keeps the order, except that referenced versions move forward, with the earlier versions of their subject. */
 export function withReferencesFirst<T extends SubjectVersion>(versions: readonly T[]): T[] {
-  const pending = Map.groupBy(versions, ({ subject }) => subject)
-  const ordered: T[] = []
+  const pendingBySubject = Map.groupBy(versions, ({ subject }) => subject)
+  const orderedVersions: T[] = []
   const emit = (subject: string, isDue: (next: T) => boolean): void => {
-    const queue = pending.get(subject) ?? []
+    const queue = pendingBySubject.get(subject) ?? []
     while (queue[0] !== undefined && isDue(queue[0])) {
       const next = queue.shift() as T
       for (const reference of next.references) {
-        const other = referencedSubject(subject, reference.subject)
-        if (other !== subject) emit(other, ({ version = 0 }) => version <= reference.version)
+        const referencedName = referencedSubject(subject, reference.subject)
+        if (referencedName !== subject) emit(referencedName, ({ version = 0 }) => version <= reference.version)
       }
-      ordered.push(next)
+      orderedVersions.push(next)
     }
   }
-  for (const each of versions) emit(each.subject, () => pending.get(each.subject)?.includes(each) === true)
-  return ordered
+  for (const each of versions) emit(each.subject, () => pendingBySubject.get(each.subject)?.includes(each) === true)
+  return orderedVersions
 }

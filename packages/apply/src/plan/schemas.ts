@@ -19,7 +19,7 @@ import { type Change, change, type Plan } from './plan.ts'
 import { dryRunSteps, emptyRegistry } from './schema-dry-run.ts'
 import { register, type SchemaStep, withReferencesFirst } from './schema-steps.ts'
 
-type Missing = SchemaVersion & Located & { readonly subject: string }
+type MissingVersion = SchemaVersion & Located & { readonly subject: string }
 
 type SchemaPlan = Pick<Plan, 'steps' | 'errors' | 'conflicts' | 'notes' | 'pruned'>
 
@@ -40,34 +40,34 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
   const globalConfig = await readRegistryConfig(registry, '')
   const steps = configSteps({ name: '', at, config: schemas.config }, globalConfig)
   const current = new Map<string, Subject>()
-  let missing: Missing[] = []
+  let missingVersions: MissingVersion[] = []
   const deletions: SchemaStep[] = []
   for (const subject of subjects) {
-    const found = await readSubject(registry, subject.name)
-    current.set(subject.name, found)
-    steps.push(...(await importModeSteps(registry, subject)), ...configSteps(subject, found.config))
-    const differences = await compareVersions(plan, registry, subject, found)
-    missing = missing.concat(differences.missing)
+    const storedSubject = await readSubject(registry, subject.name)
+    current.set(subject.name, storedSubject)
+    steps.push(...(await importModeSteps(registry, subject)), ...configSteps(subject, storedSubject.config))
+    const differences = await compareVersions(plan, registry, subject, storedSubject)
+    missingVersions = missingVersions.concat(differences.missing)
     deletions.push(...differences.deletions)
   }
   // Imports come first, so that the registry does not assign their ids to other schemas.
-  missing.sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
-  const ordered = withReferencesFirst(missing)
-  const registrations = ordered.map(version => {
+  missingVersions.sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
+  const orderedVersions = withReferencesFirst(missingVersions)
+  const registrations = orderedVersions.map(version => {
     const { subject, schemaType, id } = version
     const detail = id === undefined ? `new ${schemaType} version` : `version ${version.version}, id ${id}`
     const action = current.get(subject)?.versions.length === 0 ? 'create' : 'update'
     const registration = change(action, 'subject', subject, [version.deleted ? `${detail}, soft-deleted` : detail])
-    return { at: version.at, change: registration, run: (to: Registry) => register(to, subject, version) }
+    return { at: version.at, change: registration, run: (target: Registry) => register(target, subject, version) }
   })
   // A version must be live while its referrers are registered.
-  const tombstones = ordered.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))
-  const pruned = schemas.subjects === undefined ? [] : await pruneSteps(plan, registry, current, at)
-  const all = [...steps, ...registrations, ...tombstones.reverse(), ...deletions.reverse(), ...pruned]
-  if (all.length === 0) return
-  for (const error of await dryRunSteps(all, { registry, globalConfig, current, added: ordered }))
+  const tombstones = orderedVersions.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))
+  const subjectDeletions = schemas.subjects === undefined ? [] : await pruneSteps(plan, registry, current, at)
+  const allSteps = [...steps, ...registrations, ...tombstones.reverse(), ...deletions.reverse(), ...subjectDeletions]
+  if (allSteps.length === 0) return
+  for (const error of await dryRunSteps(allSteps, { registry, globalConfig, current, added: orderedVersions }))
     plan.errors.push(error)
-  for (const step of all) {
+  for (const step of allSteps) {
     const run = (): Promise<void> =>
       step.run(registry).catch((error: Error) => Promise.reject(new Error(`${step.at}: ${error.message}`)))
     plan.steps.push({ changes: step.change === null ? [] : [step.change], run })
@@ -79,89 +79,98 @@ async function importModeSteps(registry: Registry, { name, at, versions }: Subje
   if (versions.every(({ id }) => id === undefined)) return []
   const path = registryPath('mode', name)
   if ((await findInRegistry<{ mode: string }>(registry, 'GET', path))?.mode !== 'IMPORT') return []
-  const run = async (to: Registry): Promise<void> => void (await findInRegistry(to, 'DELETE', path))
+  const run = async (target: Registry): Promise<void> => void (await findInRegistry(target, 'DELETE', path))
   return [{ at, change: change('update', 'subject', name, ['mode: IMPORT -> (default)']), run }]
 }
 
-function configSteps({ name, at, config }: Omit<SubjectSpec, 'versions'>, current: RegistryConfig): SchemaStep[] {
+function configSteps({ name, at, config }: Omit<SubjectSpec, 'versions'>, currentConfig: RegistryConfig): SchemaStep[] {
   const text = (value: unknown): string => (typeof value === 'string' ? value : (JSON.stringify(value) ?? '(default)'))
   const details = Object.entries(config)
-    .filter(([key, value]) => !isDeepStrictEqual(current[key], value))
-    .map(([key, value]) => `${key}: ${text(current[key])} -> ${text(value)}`)
+    .filter(([key, value]) => !isDeepStrictEqual(currentConfig[key], value))
+    .map(([key, value]) => `${key}: ${text(currentConfig[key])} -> ${text(value)}`)
   if (details.length === 0) return []
-  const run = async (to: Registry): Promise<void> =>
-    void registryBody(await to('PUT', registryPath('config', name), config))
+  const run = async (target: Registry): Promise<void> =>
+    void registryBody(await target('PUT', registryPath('config', name), config))
   return [{ at, change: change('update', name === '' ? 'registry' : 'subject', name, details), run }]
 }
 
-async function compareVersions(plan: SchemaPlan, registry: Registry, { name, versions }: SubjectSpec, found: Subject) {
-  const missing: Missing[] = []
+async function compareVersions(
+  plan: SchemaPlan,
+  registry: Registry,
+  { name, versions }: SubjectSpec,
+  storedSubject: Subject
+) {
+  const missing: MissingVersion[] = []
   const deletions: SchemaStep[] = []
-  const byNumber = new Map<number | undefined, StoredVersion>(found.versions.map(each => [each.version, each]))
-  for (const desired of versions) {
-    const { at, version, id } = desired
-    const stored = id === undefined ? await lookUp(registry, name, desired, found) : byNumber.get(version)
-    if (stored === undefined) missing.push({ ...desired, subject: name })
-    else if (id !== undefined && stored.id !== id) {
-      plan.conflicts.push({ at, message: `version ${version} of subject ${name} has id ${stored.id}, not ${id}` })
+  const byNumber = new Map<number | undefined, StoredVersion>(storedSubject.versions.map(each => [each.version, each]))
+  for (const desiredVersion of versions) {
+    const { at, version, id } = desiredVersion
+    const storedVersion =
+      id === undefined ? await lookUp(registry, name, desiredVersion, storedSubject) : byNumber.get(version)
+    if (storedVersion === undefined) missing.push({ ...desiredVersion, subject: name })
+    else if (id !== undefined && storedVersion.id !== id) {
+      plan.conflicts.push({
+        at,
+        message: `version ${version} of subject ${name} has id ${storedVersion.id}, not ${id}`
+      })
     } else if (
       id !== undefined &&
-      (await lookUp(registry, name, desired, { ...found, versions: [stored] }))?.id !== id
+      (await lookUp(registry, name, desiredVersion, { ...storedSubject, versions: [storedVersion] }))?.id !== id
     ) {
       plan.conflicts.push({ at, message: `version ${version} of subject ${name} is another schema; add a new version` })
-    } else if (stored.deleted && !desired.deleted) missing.push({ ...desired, subject: name })
-    else if (desired.deleted && !stored.deleted && plan.pruned([stored]).length > 0) {
-      deletions.push(softDelete(name, desired, change('delete', 'subject', name, [`only version ${version}`])))
+    } else if (storedVersion.deleted && !desiredVersion.deleted) missing.push({ ...desiredVersion, subject: name })
+    else if (desiredVersion.deleted && !storedVersion.deleted && plan.pruned([storedVersion]).length > 0) {
+      deletions.push(softDelete(name, desiredVersion, change('delete', 'subject', name, [`only version ${version}`])))
     }
   }
   return { missing, deletions }
 }
 
 /** The version with this schema, preferably a live one. Only the registry can tell whether two spellings are equal. */
-async function lookUp(registry: Registry, subject: string, desired: SchemaVersion, { versions }: Subject) {
+async function lookUp(registry: Registry, subject: string, desiredVersion: SchemaVersion, { versions }: Subject) {
   if (versions.length === 0) return undefined
   const contentOf = ({ schemaType, schema, references, metadata, ruleSet }: SchemaVersion) => {
     return { schemaType, schema, references, metadata, ruleSet }
   }
-  const content = contentOf(desired)
-  let same = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
-  if (same.length === 0) {
+  const content = contentOf(desiredVersion)
+  let matchingVersions = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
+  if (matchingVersions.length === 0) {
     const { status, json } = await registry('POST', `${registryPath('subjects', subject)}?deleted=true`, content)
     // An invalid schema, or one whose references are not registered yet, is not stored either.
     const id = status === 404 || status === 422 ? null : registryBody<StoredVersion>({ status, json }).id
-    same = versions.filter(each => each.id === id)
+    matchingVersions = versions.filter(each => each.id === id)
   }
-  return same.find(({ deleted }) => !deleted) ?? same[0]
+  return matchingVersions.find(({ deleted }) => !deleted) ?? matchingVersions[0]
 }
 
 function softDelete(subject: string, { at, version }: SchemaVersion & Located, deletion: Change | null): SchemaStep {
   const path = `${registryPath('subjects', subject)}/versions/${version}`
-  return { at, change: deletion, run: async to => void (await findInRegistry(to, 'DELETE', path)) }
+  return { at, change: deletion, run: async target => void (await findInRegistry(target, 'DELETE', path)) }
 }
 
 /** Soft-deletes unlisted subjects, referrers first. Adds them to `current`. */
 async function pruneSteps(plan: SchemaPlan, registry: Registry, current: Map<string, Subject>, at: string) {
-  const live = await listSubjects(registry, { deleted: false })
-  const unlisted = plan.pruned(live.filter(name => !current.has(name)))
-  for (const name of unlisted) current.set(name, await readSubject(registry, name))
-  const referenced = new Set<string>()
+  const liveSubjects = await listSubjects(registry, { deleted: false })
+  const namesToPrune = plan.pruned(liveSubjects.filter(name => !current.has(name)))
+  for (const name of namesToPrune) current.set(name, await readSubject(registry, name))
+  const visitedNames = new Set<string>()
   const order: string[] = []
   const visit = (name: string): void => {
-    if (referenced.has(name)) return
-    referenced.add(name)
+    if (visitedNames.has(name)) return
+    visitedNames.add(name)
     for (const { references } of current.get(name)?.versions ?? []) {
       for (const { subject } of references) visit(referencedSubject(name, subject))
     }
     order.push(name)
   }
-  for (const name of unlisted) visit(name)
-  const isUnlisted = new Set(unlisted)
+  for (const name of namesToPrune) visit(name)
+  const pruneSet = new Set(namesToPrune)
   return order
-    .filter(name => isUnlisted.has(name))
+    .filter(name => pruneSet.has(name))
     .reverse()
     .map((name): SchemaStep => {
-      const run = async (to: Registry): Promise<void> =>
-        void (await findInRegistry(to, 'DELETE', registryPath('subjects', name)))
+      const run = async (target: Registry): Promise<void> =>
+        void (await findInRegistry(target, 'DELETE', registryPath('subjects', name)))
       return { at, change: change('delete', 'subject', name, ['soft delete: its schemas stay readable by id']), run }
     })
 }

@@ -10,21 +10,21 @@ const SUCCESS = { errorCode: 0 }
 
 export async function planTopics(
   plan: Plan,
-  listed: readonly TopicSpec[],
-  current: ReadonlyMap<string, Topic>
+  declaredTopics: readonly TopicSpec[],
+  currentTopics: ReadonlyMap<string, Topic>
 ): Promise<void> {
   const { replicationFactorMax = Infinity } = plan.options
-  const topics = listed.map(topic => {
+  const topics = declaredTopics.map(topic => {
     const { replicationFactor } = topic
     return { ...topic, replicationFactor: replicationFactor && Math.min(replicationFactor, replicationFactorMax) }
   })
-  const existing = topics.filter(({ name }) => current.has(name))
+  const topicsToUpdate = topics.filter(({ name }) => currentTopics.has(name))
   await planCreations(
     plan,
-    topics.filter(({ name }) => !current.has(name))
+    topics.filter(({ name }) => !currentTopics.has(name))
   )
-  await planPartitions(plan, existing, current)
-  await planConfigs(plan, 'topic', existing)
+  await planPartitions(plan, topicsToUpdate, currentTopics)
+  await planConfigs(plan, 'topic', topicsToUpdate)
 }
 
 async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<void> {
@@ -33,9 +33,9 @@ async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<
   const items = []
   for (const topic of topics) {
     const { name, partitions, replicationFactor } = topic
-    const inherited = defaults.get(replicationFactor) ?? (await defaultsOf(plan, topic))
-    defaults.set(replicationFactor, inherited)
-    const edits = editsOf(plan, topic, inherited)
+    const inheritedConfigs = defaults.get(replicationFactor) ?? (await defaultsOf(plan, topic))
+    defaults.set(replicationFactor, inheritedConfigs)
+    const edits = editsOf(plan, topic, inheritedConfigs)
     const details = [
       `partitions: ${partitions ?? '(default)'}, replication factor: ${replicationFactor ?? '(default)'}`,
       ...edits.map(edit => `${edit.name}: ${edit.value}`)
@@ -60,22 +60,22 @@ async function defaultsOf(plan: Plan, topic: TopicSpec): Promise<Configs> {
   return new Map([...configs].map(([name, value]) => [name, { ...value, isOwn: false }]))
 }
 
-async function planPartitions(plan: Plan, topics: readonly TopicSpec[], current: ReadonlyMap<string, Topic>) {
+async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentTopics: ReadonlyMap<string, Topic>) {
   const items = topics.flatMap(({ name, at, partitions, replicationFactor }) => {
-    const found = current.get(name) as Topic
-    const count = partitions ?? found.partitions
-    if (replicationFactor !== undefined && replicationFactor !== found.replicationFactor) {
-      const difference = `has replication factor ${found.replicationFactor}, not ${replicationFactor}`
+    const currentTopic = currentTopics.get(name) as Topic
+    const count = partitions ?? currentTopic.partitions
+    if (replicationFactor !== undefined && replicationFactor !== currentTopic.replicationFactor) {
+      const difference = `has replication factor ${currentTopic.replicationFactor}, not ${replicationFactor}`
       plan.conflicts.push({ at, message: `topic ${name} ${difference}; change it with \`streambus cluster reassign\`` })
     }
-    if (count < found.partitions) {
-      const message = `topic ${name} has ${found.partitions} partitions, not ${count}; partitions cannot be removed`
+    if (count < currentTopic.partitions) {
+      const message = `topic ${name} has ${currentTopic.partitions} partitions, not ${count}; partitions cannot be removed`
       plan.conflicts.push({ at, message })
     }
-    if (count <= found.partitions) return []
-    const update = change('update', 'topic', name, [`partitions: ${found.partitions} -> ${count}`])
+    if (count <= currentTopic.partitions) return []
+    const update = change('update', 'topic', name, [`partitions: ${currentTopic.partitions} -> ${count}`])
     const warnings = ['existing keys will map to other partitions']
-    return [{ name, at, count, records: count - found.partitions, change: { ...update, warnings } }]
+    return [{ name, at, count, records: count - currentTopic.partitions, change: { ...update, warnings } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
     const results = await createPartitions(plan.target, batch, validateOnly)
@@ -84,8 +84,8 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], current:
 }
 
 /** Never deletes topics that begin with `__` or `_confluent`, which belong to the broker or its tools. */
-export function planTopicDeletions(plan: Plan, unlisted: readonly Topic[], at: string): void {
-  const items = plan.pruned(unlisted.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
+export function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): void {
+  const items = plan.pruned(undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
     const { name, authorizedOperations } = topic
     // DeleteTopics has no validateOnly.
     if (!isAuthorized(authorizedOperations, 'DELETE'))

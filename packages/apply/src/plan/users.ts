@@ -7,24 +7,29 @@ import { type Change, change, type Item, inOrder, type Plan } from './plan.ts'
 type UserItem = Item & CredentialChange
 
 export async function planUsers(plan: Plan, users: readonly UserSpec[], file: string): Promise<void> {
-  const current = await readUsers(plan.target)
+  const currentUsers = await readUsers(plan.target)
   const upserts: UserItem[] = []
   for (const user of users) {
-    const found = await changeOf(plan, user, current.get(user.name) ?? [])
-    if (found !== 'none') upserts.push({ ...user, change: found })
+    const userChange = await changeOf(plan, user, currentUsers.get(user.name) ?? [])
+    if (userChange !== 'none') upserts.push({ ...user, change: userChange })
   }
   plan.add(upserts, batch => alter(plan, batch))
 
   // Without a password, a deleted credential could not be replaced.
-  const listed = new Map(
-    users.map(({ name, mechanisms, password }) => [name, password === undefined ? current.get(name) : mechanisms])
+  const declaredMechanisms = new Map(
+    users.map(({ name, mechanisms, password }) => [name, password === undefined ? currentUsers.get(name) : mechanisms])
   )
-  const unlisted = [...current].flatMap(([name, stored]): UserItem[] => {
-    const mechanisms = stored.filter(mechanism => listed.get(name)?.includes(mechanism) !== true)
-    const deletion = change('delete', 'user', name, listed.has(name) ? [`only ${mechanisms.join(', ')}`] : [])
+  const undeclaredCredentials = [...currentUsers].flatMap(([name, storedMechanisms]): UserItem[] => {
+    const mechanisms = storedMechanisms.filter(mechanism => declaredMechanisms.get(name)?.includes(mechanism) !== true)
+    const deletion = change(
+      'delete',
+      'user',
+      name,
+      declaredMechanisms.has(name) ? [`only ${mechanisms.join(', ')}`] : []
+    )
     return mechanisms.length === 0 ? [] : [{ name, mechanisms, password: undefined, at: file, change: deletion }]
   })
-  const deletions = plan.pruned(unlisted).filter(({ name }) => {
+  const deletions = plan.pruned(undeclaredCredentials).filter(({ name }) => {
     const isCaller = `User:${name}` === plan.target.principal
     if (isCaller) plan.notes.add(`user ${name} is not pruned, because you are connected as that user`)
     return !isCaller
@@ -33,17 +38,22 @@ export async function planUsers(plan: Plan, users: readonly UserSpec[], file: st
 }
 
 /** Null: the password cannot be compared, so it is set without counting as a change. */
-async function changeOf(plan: Plan, user: UserSpec, stored: readonly ScramName[]): Promise<Change | null | 'none'> {
+async function changeOf(
+  plan: Plan,
+  user: UserSpec,
+  storedMechanisms: readonly ScramName[]
+): Promise<Change | null | 'none'> {
   const { name, password, mechanisms } = user
-  const missing = mechanisms.filter(mechanism => !stored.includes(mechanism))
+  const missingMechanisms = mechanisms.filter(mechanism => !storedMechanisms.includes(mechanism))
   if (password === undefined) {
-    if (stored.length === 0) plan.notes.add(`user ${name} is not created: the file gives no password`)
-    else if (missing.length > 0) {
-      plan.notes.add(`user ${name} gets no ${missing.join(' or ')} credential: the file gives no password`)
+    if (storedMechanisms.length === 0) plan.notes.add(`user ${name} is not created: the file gives no password`)
+    else if (missingMechanisms.length > 0) {
+      plan.notes.add(`user ${name} gets no ${missingMechanisms.join(' or ')} credential: the file gives no password`)
     }
     return 'none'
   }
-  if (missing.length > 0) return change(stored.length === 0 ? 'create' : 'update', 'user', name, [missing.join(', ')])
+  if (missingMechanisms.length > 0)
+    return change(storedMechanisms.length === 0 ? 'create' : 'update', 'user', name, [missingMechanisms.join(', ')])
   let isVerified = false
   for (const mechanism of mechanisms) {
     const matches = await plan.target.hasPassword(name, mechanism, password)
@@ -57,10 +67,10 @@ async function changeOf(plan: Plan, user: UserSpec, stored: readonly ScramName[]
 
 /** Returns one result per user, in order. */
 async function alter({ target }: Plan, users: readonly UserItem[]) {
-  const failed: { readonly user: string; readonly errorCode: number }[] = []
+  const failures: { readonly user: string; readonly errorCode: number }[] = []
   for (const batch of splitByMechanism(users)) {
     const results = await alterCredentials(target, batch)
-    failed.push(...results.filter(({ errorCode }) => errorCode !== 0))
+    failures.push(...results.filter(({ errorCode }) => errorCode !== 0))
   }
-  return inOrder(users, failed, ({ user }) => user).map(result => result ?? { errorCode: 0 })
+  return inOrder(users, failures, ({ user }) => user).map(result => result ?? { errorCode: 0 })
 }

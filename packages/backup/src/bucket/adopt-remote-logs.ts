@@ -36,29 +36,35 @@ export function requireStoreOf(url: string, clusterId: string): Promise<string> 
 
 /** Drops the remote segments that are newer than the backup or lost. Only reads the stores. Rejects with StoreError. */
 export async function reconcileRemoteLogs(
-  all: readonly PartitionRemoteLog[],
+  remoteLogs: readonly PartitionRemoteLog[],
   options: ReconcileOptions
 ): Promise<ReconciledRemoteLogs> {
   const { directories, url, metadata, onBytes } = options
   const segmentCheck = { openStore, urlsOf: metadata.urlsOf, isDeep: false, onBytes }
   const logs: PartitionRemoteLog[] = []
-  for (const each of url === undefined ? all : metadata.withOrigin(all, url)) {
+  for (const each of url === undefined ? remoteLogs : metadata.withOrigin(remoteLogs, url)) {
     const directory = directories.map(path => `${path}/${nameOfLog(each)}`).find(path => fs.existsSync(path))
-    if (directory !== undefined) logs.push(await truncated(each, activeSegmentOffset(directory), segmentCheck))
+    if (directory !== undefined) logs.push(await truncateRemoteLog(each, activeSegmentOffset(directory), segmentCheck))
   }
-  const starts = new Map<PartitionRemoteLog, number>()
+  const startOffsets = new Map<PartitionRemoteLog, number>()
   for (const [origin, segments] of segmentsByOrigin(logs)) {
     for (const { partition, segment } of await findCorruptSegments(origin, segments, segmentCheck))
-      starts.set(partition, Math.max(starts.get(partition) ?? partition.log.startOffset, segment.endOffset))
+      startOffsets.set(partition, Math.max(startOffsets.get(partition) ?? partition.log.startOffset, segment.endOffset))
   }
   return {
-    logs: logs.map(each => ({ ...each, log: { ...each.log, startOffset: starts.get(each) ?? each.log.startOffset } })),
-    shortened: Array.from(starts, ([partition, startOffset]) => ({ partition: nameOfLog(partition), startOffset }))
+    logs: logs.map(each => ({
+      ...each,
+      log: { ...each.log, startOffset: startOffsets.get(each) ?? each.log.startOffset }
+    })),
+    shortened: Array.from(startOffsets, ([partition, startOffset]) => ({
+      partition: nameOfLog(partition),
+      startOffset
+    }))
   }
 }
 
-/** The metadata is copied last, so it may list segments with records from after the backup. */
-async function truncated(
+/** Truncates a remote log at `offset`. The metadata is copied last, so it may list records newer than the backup. */
+async function truncateRemoteLog(
   partition: PartitionRemoteLog,
   offset: number,
   stores: OriginStores
@@ -66,10 +72,10 @@ async function truncated(
   const { log } = partition
   const endOffset = Math.max(Math.min(log.endOffset, offset), log.startOffset)
   const segments = log.segments.filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
-  const last = segments.at(-1)
-  if (last !== undefined && last.endOffset > endOffset) {
+  const lastSegment = segments.at(-1)
+  if (lastSegment !== undefined && lastSegment.endOffset > endOffset) {
     // After an unclean election, a leader discards its log if this epoch differs from its own.
-    const segment = { ...last, endOffset }
+    const segment = { ...lastSegment, endOffset }
     segments[segments.length - 1] = { ...segment, lastEpoch: await readLastEpoch({ partition, segment }, stores) }
   }
   return { ...partition, log: { ...log, endOffset, segments } }

@@ -12,7 +12,7 @@ import { BackupUsageError } from '../errors.ts'
 const CUT_NAME = /^cut-\d+-\d+$/
 const ALTERNATIVES_MAX = 3
 
-/** The sequence and the term identify a cut. The name cannot be mistaken for a time. */
+/** Names a restore point by its sequence number and term, in a form that cannot be mistaken for a time. */
 export function cutName({ sequence, term }: ListedCut): string {
   return `cut-${sequence}-${term}`
 }
@@ -28,40 +28,42 @@ export async function requireOwner(store: ObjectStore): Promise<Owner> {
   throw new BackupUsageError(`${store.url} holds no StreamBus cluster: use the cluster's remote.storage.url`)
 }
 
-/** Lists the store's cuts, oldest first. Rejects with BackupUsageError if there are none. */
+/** Lists the store's restore points, oldest first. Rejects with BackupUsageError if there are none. */
 export async function requireCuts(store: ObjectStore): Promise<readonly ListedCut[]> {
   const cuts = await listCuts(store)
   if (cuts.length > 0) return cuts
   const owner = await requireOwner(store)
-  const why = 'remote.backup.interval.ms was 0, or no cut was completed'
-  throw new BackupUsageError(`${store.url} belongs to cluster ${owner.clusterId}, but ${CUTS_PREFIX} is empty: ${why}`)
+  const reason = 'remote.backup.interval.ms was 0, or no cut was completed'
+  throw new BackupUsageError(
+    `${store.url} belongs to cluster ${owner.clusterId}, but ${CUTS_PREFIX} is empty: ${reason}`
+  )
 }
 
 export interface CutChoice {
-  /** A cut's name, or a time, which selects the last cut up to that time. Default: the latest cut. */
+  /** A restore point's name, or a time, which selects the last restore point up to then. Default: the latest. */
   readonly at?: string | undefined
   /** Converts a time in `at` to epoch milliseconds. Default: `Date.parse`. */
   readonly parseTime?: (text: string) => number
 }
 
-/** Throws BackupUsageError if no cut matches. */
+/** Selects a restore point. Throws BackupUsageError if none matches `at`. */
 export function chooseCut(cuts: readonly ListedCut[], { at, parseTime = Date.parse }: CutChoice): ListedCut {
   if (at === undefined) return cuts.at(-1) as ListedCut
   const untilMs = isCutName(at) ? null : parseTime(at)
-  const chosen = cuts.findLast(cut => (untilMs === null ? cutName(cut) === at : cut.atMs <= untilMs))
-  if (chosen !== undefined) return chosen
+  const selectedCut = cuts.findLast(cut => (untilMs === null ? cutName(cut) === at : cut.atMs <= untilMs))
+  if (selectedCut !== undefined) return selectedCut
   const problem = untilMs === null ? 'does not exist, or has expired' : 'is before every cut'
   throw new BackupUsageError(
     `--at ${at} ${problem}: the oldest is ${describe(cuts[0] as ListedCut)}, and --list shows all`
   )
 }
 
-/** The remedy for a corrupt cut. A restore never takes an earlier one by itself, because that loses data. */
-export function alternativesTo(chosen: ListedCut, cuts: readonly ListedCut[]): string {
-  const earlier = cuts.slice(0, cuts.indexOf(chosen)).reverse()
-  if (earlier.length === 0) return `there is no cut before ${cutName(chosen)}`
-  const more = earlier.length > ALTERNATIVES_MAX ? `; --list shows all ${earlier.length}` : ''
-  return `--at takes an earlier cut: ${earlier.slice(0, ALTERNATIVES_MAX).map(describe).join(', ')}${more}`
+/** Suggests earlier restore points in place of a corrupt one. The fallback loses data, so it is never automatic. */
+export function alternativesTo(selectedCut: ListedCut, cuts: readonly ListedCut[]): string {
+  const earlierCuts = cuts.slice(0, cuts.indexOf(selectedCut)).reverse()
+  if (earlierCuts.length === 0) return `there is no cut before ${cutName(selectedCut)}`
+  const listHint = earlierCuts.length > ALTERNATIVES_MAX ? `; --list shows all ${earlierCuts.length}` : ''
+  return `--at takes an earlier cut: ${earlierCuts.slice(0, ALTERNATIVES_MAX).map(describe).join(', ')}${listHint}`
 }
 
 function describe(cut: ListedCut): string {

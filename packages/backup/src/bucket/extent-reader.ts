@@ -1,4 +1,4 @@
-// Downloads extents (byte ranges of one partition's batches in a pack object) in parallel and ahead of their use.
+// Prefetches extents (byte ranges of one partition's batches in a backup object) in parallel.
 // Adjacent extents share a request.
 import { crc32 } from 'node:zlib'
 import type { StoreError } from '@streambus/tiered-storage'
@@ -18,7 +18,7 @@ interface Download {
   corruption: StoreError | null
 }
 
-/** `target` is the part of the download's buffer that begins at `position` of the pack. */
+/** One byte range of an extent. `target` receives the object's bytes from `position` on. */
 interface Part {
   readonly download: Download
   readonly position: number
@@ -43,15 +43,15 @@ export async function* readExtents(
 ): AsyncGenerator<Buffer | StoreError, void> {
   const windows = windowsOf(extents, windowBytes)
   const start = (): Promise<Download[]> => {
-    const downloading = download(store, windows.shift() ?? [])
+    const windowDownload = download(store, windows.shift() ?? [])
     // The caller may stop before it awaits this window.
-    downloading.catch(() => {})
-    return downloading
+    windowDownload.catch(() => {})
+    return windowDownload
   }
-  let next = start()
-  for (let window = await next; window.length > 0; window = await next) {
-    next = start()
-    for (const each of window) yield await checked(store, each)
+  let nextWindow = start()
+  for (let window = await nextWindow; window.length > 0; window = await nextWindow) {
+    nextWindow = start()
+    for (const each of window) yield await verifiedBytes(store, each)
   }
 }
 
@@ -73,8 +73,8 @@ async function download(store: ObjectStore, extents: readonly Extent[]): Promise
   const downloads = extents.map(
     (extent): Download => ({ extent, bytes: Buffer.alloc(extent.length), corruption: null })
   )
-  const requests = [...Map.groupBy(downloads, ({ extent }) => extent.key)].flatMap(([key, inPack]) =>
-    requestsOf(key, inPack.flatMap(partsOf))
+  const requests = [...Map.groupBy(downloads, ({ extent }) => extent.key)].flatMap(([key, objectDownloads]) =>
+    requestsOf(key, objectDownloads.flatMap(partsOf))
   )
   await forEachParallel(requests, async ({ key, start, end, parts }) => {
     const result = await store.get(key, { start, length: end - start }).catch(asCorruption)
@@ -87,11 +87,15 @@ async function download(store: ObjectStore, extents: readonly Extent[]): Promise
 }
 
 /** A large extent takes several requests, which run in parallel. */
-function partsOf(planned: Download): Part[] {
-  const { extent, bytes } = planned
+function partsOf(extentDownload: Download): Part[] {
+  const { extent, bytes } = extentDownload
   const parts: Part[] = []
   for (let at = 0; at < bytes.length; at += REQUEST_BYTES)
-    parts.push({ download: planned, position: extent.position + at, target: bytes.subarray(at, at + REQUEST_BYTES) })
+    parts.push({
+      download: extentDownload,
+      position: extent.position + at,
+      target: bytes.subarray(at, at + REQUEST_BYTES)
+    })
   return parts
 }
 
@@ -99,19 +103,29 @@ function requestsOf(key: string, parts: readonly Part[]): Request[] {
   const requests: Request[] = []
   for (const part of parts.toSorted((a, b) => a.position - b.position)) {
     const end = part.position + part.target.length
-    const last = requests.at(-1)
-    if (last === undefined || part.position - last.end > GAP_BYTES || end - last.start > REQUEST_BYTES)
+    const lastRequest = requests.at(-1)
+    if (
+      lastRequest === undefined ||
+      part.position - lastRequest.end > GAP_BYTES ||
+      end - lastRequest.start > REQUEST_BYTES
+    )
       requests.push({ key, start: part.position, end, parts: [part] })
     else {
-      last.end = Math.max(last.end, end)
-      last.parts.push(part)
+      lastRequest.end = Math.max(lastRequest.end, end)
+      lastRequest.parts.push(part)
     }
   }
   return requests
 }
 
-/** A second request rules out a corrupt response, and a pack that is truncated only after the extent. */
-async function checked(store: ObjectStore, { extent, bytes, corruption }: Download): Promise<Buffer | StoreError> {
+/**
+ * Verifies an extent's CRC. After a failure it requests the extent alone, because the response may have been corrupt,
+ * or the object may be truncated only after this extent.
+ */
+async function verifiedBytes(
+  store: ObjectStore,
+  { extent, bytes, corruption }: Download
+): Promise<Buffer | StoreError> {
   if (corruption?.kind === 'not-found') return corruption
   if (corruption === null && crc32(bytes) === extent.crc) return bytes
   return readExtent(store, extent).catch(asCorruption)

@@ -31,23 +31,23 @@ export type SegmentCheck = OriginStores & Omit<RemoteCheck, 'plan'>
 export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check: SegmentCheck): Promise<string[]> {
   const messages: string[][] = []
   for (const [origin, segments] of segmentsByOrigin(logs)) {
-    const found = await findCorruptSegments(origin, segments, check).then(
-      corruption => corruption.map(describe),
+    const originProblems = await findCorruptSegments(origin, segments, check).then(
+      corruptSegments => corruptSegments.map(describe),
       (error: unknown) => {
         // The other partitions can be restored without an earlier cluster's store.
         if (!(error instanceof StoreError) || error.kind === 'unavailable') throw error
         return [`${segments.length} remote segments in ${origin} cannot be read: ${error.message}`]
       }
     )
-    messages.push(found)
+    messages.push(originProblems)
   }
   return messages.flat()
 }
 
 /** Groups remote segments by `origin`, which must be set on all of them. */
 export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyMap<string, LocatedSegment[]> {
-  const all = logs.flatMap(partition => partition.log.segments.map(segment => ({ partition, segment })))
-  return Map.groupBy(all, ({ segment }) => segment.origin as string)
+  const segments = logs.flatMap(partition => partition.log.segments.map(segment => ({ partition, segment })))
+  return Map.groupBy(segments, ({ segment }) => segment.origin as string)
 }
 
 /** The segments that are intact in none of the origin's stores. Rejects with StoreError if one cannot be read. */
@@ -56,10 +56,11 @@ export async function findCorruptSegments(
   segments: readonly LocatedSegment[],
   check: SegmentCheck
 ): Promise<CorruptSegment[]> {
-  const [first = '', ...others] = check.urlsOf(origin)
-  let corruption = await findCorruptInStore(first, segments, check)
-  for (const url of others) if (corruption.length > 0) corruption = await findCorruptInStore(url, corruption, check)
-  return corruption
+  const [firstUrl = '', ...fallbackUrls] = check.urlsOf(origin)
+  let corruptSegments = await findCorruptInStore(firstUrl, segments, check)
+  for (const url of fallbackUrls)
+    if (corruptSegments.length > 0) corruptSegments = await findCorruptInStore(url, corruptSegments, check)
+  return corruptSegments
 }
 
 /** The leader epoch just below `endOffset`, from the object's index; `lastEpoch` if no store has an intact index. */
@@ -94,9 +95,9 @@ async function findCorruptInStore(
     }
     const problemOf = async ({ partition, segment }: LocatedSegment): Promise<string | null> => {
       const key = segmentKey(partition, segment)
-      const [found, expected] = [sizes.get(key), segment.sizeBytes + segment.indexBytes]
-      if (found === undefined) return `${key} is missing in ${origin}`
-      if (found !== expected) return `${key} in ${origin} has ${found} bytes, not ${expected}`
+      const [actualBytes, expectedBytes] = [sizes.get(key), segment.sizeBytes + segment.indexBytes]
+      if (actualBytes === undefined) return `${key} is missing in ${origin}`
+      if (actualBytes !== expectedBytes) return `${key} in ${origin} has ${actualBytes} bytes, not ${expectedBytes}`
       if (!isDeep) return null
       try {
         verifySegmentObject(await store.get(key), partition, segment)
@@ -104,7 +105,7 @@ async function findCorruptInStore(
       } catch (error) {
         return `${key} in ${origin}: ${asCorruption(error).message}`
       } finally {
-        onBytes(expected)
+        onBytes(expectedBytes)
       }
     }
     const problems = new Map<LocatedSegment, string | null>()

@@ -1,4 +1,4 @@
-// Reads a cut of the continuous backup as the source of a restore. It never writes to a store.
+// Reads a restore point (cut) of the continuous backup as the source of a restore. Never writes to a store.
 
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
@@ -13,7 +13,7 @@ import { readExtents } from './extent-reader.ts'
 import { checkRemoteLogs } from './remote-segments.ts'
 import { asCorruption } from './store-access.ts'
 
-/** Writing downloaded logs yields this often, for the requests in flight, the progress line and Ctrl-C. */
+/** How often the restore yields to the event loop, so that downloads, progress output and Ctrl-C keep working. */
 const SLICE_MS = 20
 
 export interface SavedCutOptions extends CutChoice {
@@ -23,27 +23,30 @@ export interface SavedCutOptions extends CutChoice {
   readonly clock: Clock
 }
 
-/** Selects a cut and downloads its description. Rejects with BackupUsageError, CorruptBackupError or StoreError. */
+/**
+ * Selects a restore point and downloads its description. Rejects with BackupUsageError, CorruptBackupError or
+ * StoreError.
+ */
 export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> {
   const { store, openStore: openOrigin = openStore } = options
   const cuts = await requireCuts(store)
-  const chosen = chooseCut(cuts, options)
-  const [name, alternatives] = [cutName(chosen), alternativesTo(chosen, cuts)]
+  const selectedCut = chooseCut(cuts, options)
+  const [name, alternatives] = [cutName(selectedCut), alternativesTo(selectedCut, cuts)]
   const cut = await store
-    .get(chosen.key)
+    .get(selectedCut.key)
     .then(decodeCut)
     .catch((error: unknown) => {
       throw new CorruptBackupError(
         `${name} in ${store.url} cannot be read: ${asCorruption(error).message}; ${alternatives}`
       )
     })
-  if (cut.atMs !== chosen.atMs)
+  if (cut.atMs !== selectedCut.atMs)
     throw new CorruptBackupError(`${name} in ${store.url} holds another cut; ${alternatives}`)
   const extents = extentsByLog(cut)
   return {
     location: store.url,
     // The URL becomes part of the metadata, which must be the same on all brokers.
-    id: JSON.stringify([store.url, cut.storeId, chosen.key]),
+    id: JSON.stringify([store.url, cut.storeId, selectedCut.key]),
     createdAt: new Date(cut.atMs).toISOString(),
     brokerIds: cut.brokerIds,
     metadata: cut.metadata,
@@ -60,10 +63,10 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
 
 function extentsByLog({ topics }: Cut): ReadonlyMap<SavedLog, readonly Extent[]> {
   const logs = new Map<SavedLog, readonly Extent[]>()
-  for (const { name: topic, partitions, ...common } of topics) {
+  for (const { name: topic, partitions, ...topicFields } of topics) {
     for (const [index, { extents, ...offsets }] of partitions.entries()) {
       const bytes = extents.reduce((sum, { length }) => sum + length, 0)
-      logs.set({ topic, index, ...common, ...offsets, bytes }, extents)
+      logs.set({ topic, index, ...topicFields, ...offsets, bytes }, extents)
     }
   }
   return logs
@@ -99,10 +102,10 @@ function logReader(
   }
 }
 
-/** Compaction may have left a gap at the start of an extent. */
+/** Whether the batches span the extent's offsets. Compaction may have left a gap at the start. */
 function hasOffsetsOf({ baseOffset, endOffset }: Extent, batches: Buffer): boolean {
-  let lastAt = -1
-  const wholeBytes = walkBatches(batches, at => void (lastAt = at))
-  if (lastAt < 0 || wholeBytes !== batches.length) return false
-  return readBaseOffset(batches, 0) >= baseOffset && readLastOffset(batches, lastAt) + 1 === endOffset
+  let lastBatchPosition = -1
+  const wholeBytes = walkBatches(batches, at => void (lastBatchPosition = at))
+  if (lastBatchPosition < 0 || wholeBytes !== batches.length) return false
+  return readBaseOffset(batches, 0) >= baseOffset && readLastOffset(batches, lastBatchPosition) + 1 === endOffset
 }

@@ -32,9 +32,9 @@ interface TopicEpochs {
 export interface CutRequests<Partition, End, Metadata> {
   /** What error messages call the attempt. */
   readonly label: string
-  /** Starts a hold on each broker, and checks the responses with `requireLoaded`. */
+  /** Makes each broker delay new transaction commits, and checks the responses with `requireLoaded`. */
   hold(coordinatorsByBroker: ReadonlyMap<number, readonly Partition[]>): Promise<void>
-  /** Ends the holds. Rejects if one of them has already expired. */
+  /** Lets the brokers commit transactions again. Rejects if a broker's hold has already expired. */
   release(brokerIds: readonly number[]): Promise<void>
   /** Ends the holds after a failure. Never rejects, because a hold that is not released expires. */
   abandon(brokerIds: readonly number[]): Promise<unknown> | void
@@ -46,7 +46,7 @@ export interface CutRequests<Partition, End, Metadata> {
   currentTopics(): Promise<readonly TopicEpochs[]>
 }
 
-/** This attempt at a cut has failed, and another may succeed. Records that were already copied stay valid. */
+/** An attempt to get consistent end offsets failed, and a retry may succeed. Copied records stay valid. */
 export class RetriableCutError extends Error {
   override readonly name = 'TryAgain'
 }
@@ -56,54 +56,64 @@ export function nameOf({ topic, index }: Pick<PartitionLeader, 'topic' | 'index'
 }
 
 /**
- * Makes one attempt at a cut; `before` lists all partitions at its start. The cut leaves out `__transaction_state`,
- * because no transaction is open after a restore. Rejects if the end offsets may be inconsistent.
+ * Makes one attempt to read consistent end offsets of all partitions. Omits `__transaction_state`, because no
+ * transaction is open after a restore. Rejects if the end offsets may be inconsistent.
  */
 export async function takeCut<Partition extends PartitionLeader, End, Metadata>(
   requests: CutRequests<Partition, End, Metadata>,
-  before: readonly Partition[]
+  initialPartitions: readonly Partition[]
 ): Promise<{ readonly metadata: Metadata; readonly ends: readonly End[] }> {
-  const coordinators = before.filter(({ topic }) => topic.name === TRANSACTIONS_TOPIC)
+  const coordinators = initialPartitions.filter(({ topic }) => topic.name === TRANSACTIONS_TOPIC)
   const byBroker = groupByLeader(coordinators)
   const brokerIds = [...byBroker.keys()]
-  const reading = requests.hold(byBroker).then(() => readInOrder(requests, before))
-  const { partitions, ...cut } = await (requests.withDeadline?.(reading) ?? reading).catch(async (error: unknown) => {
-    await requests.abandon(brokerIds)
-    throw error
-  })
+  const readPromise = requests.hold(byBroker).then(() => readInOrder(requests, initialPartitions))
+  const { partitions, ...cut } = await (requests.withDeadline?.(readPromise) ?? readPromise).catch(
+    async (error: unknown) => {
+      await requests.abandon(brokerIds)
+      throw error
+    }
+  )
   await requests.release(brokerIds)
-  const change = findChange(before, await requests.currentTopics(), [...coordinators, ...partitions])
+  const change = findChange(initialPartitions, await requests.currentTopics(), [...coordinators, ...partitions])
   if (change !== null) throw new RetriableCutError(`${change} during the ${requests.label}`)
   return cut
 }
 
 /** Throws RetriableCutError if a partition has no leader. */
 export function groupByLeader<T extends PartitionLeader>(partitions: readonly T[]): ReadonlyMap<number, readonly T[]> {
-  const offline = partitions.find(({ leaderId }) => leaderId < 0)
-  if (offline !== undefined) throw new RetriableCutError(`${nameOf(offline)} has no leader`)
+  const offlinePartition = partitions.find(({ leaderId }) => leaderId < 0)
+  if (offlinePartition !== undefined) throw new RetriableCutError(`${nameOf(offlinePartition)} has no leader`)
   return Map.groupBy(partitions, ({ leaderId }) => leaderId)
 }
 
 /** Throws RetriableCutError unless a broker has loaded each expected coordinator, in the expected leader epoch. */
-export function requireLoaded(expected: readonly PartitionLeader[], loaded: readonly CoordinatorShard[]): void {
-  const epochs = new Map(loaded.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
-  const missing = expected.find(({ index, leaderEpoch }) => epochs.get(index) !== leaderEpoch)
-  if (missing !== undefined) throw new RetriableCutError(`the coordinator of ${nameOf(missing)} is not loaded`)
+export function requireLoaded(
+  expectedCoordinators: readonly PartitionLeader[],
+  loadedShards: readonly CoordinatorShard[]
+): void {
+  const epochs = new Map(loadedShards.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
+  const unloadedCoordinator = expectedCoordinators.find(({ index, leaderEpoch }) => epochs.get(index) !== leaderEpoch)
+  if (unloadedCoordinator !== undefined)
+    throw new RetriableCutError(`the coordinator of ${nameOf(unloadedCoordinator)} is not loaded`)
 }
 
 /** Group offsets refer to records and records to schemas, so each is read before what it refers to. */
 async function readInOrder<Partition extends PartitionLeader, End, Metadata>(
   requests: CutRequests<Partition, End, Metadata>,
-  before: readonly Partition[]
+  initialPartitions: readonly Partition[]
 ) {
-  const offsets = before.filter(({ topic }) => topic.name === OFFSETS_TOPIC)
+  const offsets = initialPartitions.filter(({ topic }) => topic.name === OFFSETS_TOPIC)
   const offsetEnds = await requests.readEnds(offsets, 'offsets')
   const { metadata, partitions } = await requests.readMetadata()
-  const data = partitions.filter(({ topic }) => !INTERNAL_TOPICS.includes(topic.name))
-  const dataEnds = await requests.readEnds(data, 'data')
+  const dataPartitions = partitions.filter(({ topic }) => !INTERNAL_TOPICS.includes(topic.name))
+  const dataEnds = await requests.readEnds(dataPartitions, 'data')
   const schemas = partitions.filter(({ topic }) => topic.name === SCHEMAS_TOPIC)
   const schemaEnds = await requests.readEnds(schemas, 'schemas')
-  return { metadata, ends: [...offsetEnds, ...dataEnds, ...schemaEnds], partitions: [...offsets, ...data, ...schemas] }
+  return {
+    metadata,
+    ends: [...offsetEnds, ...dataEnds, ...schemaEnds],
+    partitions: [...offsets, ...dataPartitions, ...schemas]
+  }
 }
 
 /**
@@ -111,21 +121,21 @@ async function readInOrder<Partition extends PartitionLeader, End, Metadata>(
  * offset, and a new coordinator did not hold its commits.
  */
 function findChange(
-  before: readonly PartitionLeader[],
-  after: readonly TopicEpochs[],
-  used: readonly PartitionLeader[]
+  initialPartitions: readonly PartitionLeader[],
+  currentTopics: readonly TopicEpochs[],
+  backedUpPartitions: readonly PartitionLeader[]
 ): string | null {
-  const lastPartitions = new Map(before.map(partition => [partition.topic.name, partition]))
-  for (const { name, topicId, partitions } of after) {
-    const last = lastPartitions.get(name)
+  const lastPartitions = new Map(initialPartitions.map(partition => [partition.topic.name, partition]))
+  for (const { name, topicId, partitions } of currentTopics) {
+    const lastPartition = lastPartitions.get(name)
     // The group offsets that were read may be those of a deleted topic with this name.
-    const isReplaced = last !== undefined && last.topicId !== topicId
-    const hasGrown = INTERNAL_TOPICS.includes(name) && last?.index !== partitions.length - 1
+    const isReplaced = lastPartition !== undefined && lastPartition.topicId !== topicId
+    const hasGrown = INTERNAL_TOPICS.includes(name) && lastPartition?.index !== partitions.length - 1
     if (isReplaced || hasGrown) return `topic ${name} was created`
   }
-  const byId = new Map(after.map(({ topicId, partitions }) => [topicId, partitions]))
-  const changed = used.find(
+  const byId = new Map(currentTopics.map(({ topicId, partitions }) => [topicId, partitions]))
+  const changedPartition = backedUpPartitions.find(
     ({ topicId, index, leaderEpoch }) => byId.get(topicId)?.[index]?.leaderEpoch !== leaderEpoch
   )
-  return changed === undefined ? null : `${nameOf(changed)} changed its leader, or was deleted,`
+  return changedPartition === undefined ? null : `${nameOf(changedPartition)} changed its leader, or was deleted,`
 }

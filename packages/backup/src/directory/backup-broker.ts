@@ -36,15 +36,15 @@ export async function backupBroker(
     const copy = new LogsCopy(copies, onBytes)
     await copy.refresh()
     const cut = await cutTransactions(copy, clock)
-    const copied = await copy.finish()
+    const totals = await copy.finish()
     // Verify first, because opening a log repairs it.
     const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
     cut?.abortOpenTransactions(() => onBytes(0))
     const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
     const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
     const clusterId = clusterIdOf(directories[0] as string) ?? ''
-    const tiered = tieredPartitions.length > 0 && { tieredPartitions }
-    const manifest = { createdAt, clusterId, ...copied, logDirs, ...tiered }
+    const tieredFields = tieredPartitions.length > 0 && { tieredPartitions }
+    const manifest = { createdAt, clusterId, ...totals, logDirs, ...tieredFields }
     writeManifest(target, manifest)
     return { manifest, damage }
   })

@@ -31,7 +31,7 @@ export interface CopiedPartition {
   readonly mirror: PartitionMirror
 }
 
-interface SmallFile {
+interface CheckpointFile {
   readonly path: string
   readonly content: Buffer
   readonly mode: number
@@ -54,7 +54,7 @@ export class LogsCopy {
   readonly directories: readonly CopiedDirectory[]
   readonly #onBytes: OnBytes
   readonly #partitions = new Map<string, CopiedPartition>()
-  #smallFiles: readonly SmallFile[] = []
+  #checkpointFiles: readonly CheckpointFile[] = []
 
   constructor(directories: readonly CopiedDirectory[], onBytes: OnBytes) {
     this.directories = directories
@@ -71,7 +71,7 @@ export class LogsCopy {
    */
   async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
     // Read the checkpoints before the records, because a checkpoint that lags behind the log is harmless.
-    if (onlyTopic === undefined) this.#smallFiles = this.directories.flatMap(smallFilesOf)
+    if (onlyTopic === undefined) this.#checkpointFiles = this.directories.flatMap(checkpointFilesOf)
     const changes = new Map<CopiedPartition, Change>()
     // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
     while (await this.#refreshOnce(onlyTopic, changes));
@@ -93,19 +93,21 @@ export class LogsCopy {
       }
       bytes += copySecure(from, to) + (await copyMetadataState(from, to))
     }
-    for (const { path, content, mode } of this.#smallFiles) writeFile(path, content, mode)
+    for (const { path, content, mode } of this.#checkpointFiles) writeFile(path, content, mode)
     for (const { to } of this.directories) syncPath(to)
     return { partitions: mirrors.length, bytes: mirrors.reduce((sum, mirror) => sum + mirror.bytes, bytes) }
   }
 
-  /** Adds to `changes`. True: a partition has disappeared. */
+  /** Copies each partition once and adds to `changes`. Returns true if a partition may have changed log directory. */
   async #refreshOnce(onlyTopic: string | undefined, changes: Map<CopiedPartition, Change>): Promise<boolean> {
     // Scan twice, because one scan misses a partition that moves to a log directory that it has already listed.
     this.#findPartitions()
     if (this.directories.length > 1) this.#findPartitions()
     const countBefore = this.#partitions.size
-    const chosen = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
-    for (const partition of chosen.sort((a, b) => (COPY_ORDER.get(a.topic) ?? 0) - (COPY_ORDER.get(b.topic) ?? 0))) {
+    const selectedPartitions = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
+    for (const partition of selectedPartitions.sort(
+      (a, b) => (COPY_ORDER.get(a.topic) ?? 0) - (COPY_ORDER.get(b.topic) ?? 0)
+    )) {
       const change = await partition.mirror.refresh(this.#onBytes)
       if (change === 'deleted') this.#partitions.delete(partition.mirror.from)
       if (change !== 'none' && !(change === 'grown' && changes.has(partition))) changes.set(partition, change)
@@ -117,18 +119,18 @@ export class LogsCopy {
     for (const { from, to } of this.directories) {
       makeDirectory(to, modeOf(from))
       for (const entry of fs.readdirSync(from, { withFileTypes: true })) {
-        const parsed = entry.isDirectory() ? parsePartitionDirectoryName(entry.name) : null
+        const topicPartition = entry.isDirectory() ? parsePartitionDirectoryName(entry.name) : null
         const source = `${from}/${entry.name}`
-        if (parsed === null || this.#partitions.has(source)) continue
+        if (topicPartition === null || this.#partitions.has(source)) continue
         const mirror = new PartitionMirror(source, `${to}/${entry.name}`)
-        this.#partitions.set(source, { topic: parsed.topic, mirror })
+        this.#partitions.set(source, { topic: topicPartition.topic, mirror })
       }
     }
   }
 }
 
 /** Checkpoints and meta.properties. Locks and the clean-shutdown marker start with a dot and are not copied. */
-function smallFilesOf({ from, to }: CopiedDirectory): SmallFile[] {
+function checkpointFilesOf({ from, to }: CopiedDirectory): CheckpointFile[] {
   return fs
     .readdirSync(from, { withFileTypes: true })
     .filter(entry => entry.isFile() && !entry.name.startsWith('.'))

@@ -11,7 +11,7 @@ export interface OpenFile {
   readonly sizeBytes: number
 }
 
-/** Segments are replaced within milliseconds, and rarely. */
+/** Limits the attempts to open the files. A segment swap is rare and takes only milliseconds. */
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 20
 
@@ -33,16 +33,16 @@ export function closeAll(files: readonly OpenFile[]): void {
 
 /** Which files of a partition belong into a copy of it. Null: segments are being replaced at this moment. */
 export function filesToCopy(names: readonly string[]): readonly string[] | null {
-  const last = Math.max(
+  const activeBaseOffset = Math.max(
     ...names.map(name => parseLogFileName(name)).map(file => (file?.kind === 'log' ? file.baseOffset : -1))
   )
-  const known = names.map(name => ({ name, file: classifyFileName(name) }))
-  if (known.some(({ file }) => file?.kind === 'manifest' && file.suffixes.length === 0)) return null
-  return known
+  const classifiedFiles = names.map(name => ({ name, file: classifyFileName(name) }))
+  if (classifiedFiles.some(({ file }) => file?.kind === 'manifest' && file.suffixes.length === 0)) return null
+  return classifiedFiles
     .filter(({ file }) => {
       if (file === null) return false
       // The active segment's indexes may refer to records beyond the copy; recovery rebuilds them.
-      if (file.kind.endsWith('index') && file.baseOffset === last) return false
+      if (file.kind.endsWith('index') && file.baseOffset === activeBaseOffset) return false
       return file.suffixes.every(suffix => suffix === 'corrupt')
     })
     .map(({ name }) => name)
@@ -59,11 +59,11 @@ function namesIn(directory: string): readonly string[] | null {
 
 /** Returns null if segments were replaced meanwhile, because the open files may then be inconsistent. */
 function openAll(directory: string, names: readonly string[]): readonly OpenFile[] | null {
-  const selected = filesToCopy(names)
-  if (selected === null) return null
+  const namesToCopy = filesToCopy(names)
+  if (namesToCopy === null) return null
   const files: OpenFile[] = []
   try {
-    for (const name of selected) {
+    for (const name of namesToCopy) {
       const descriptor = fs.openSync(`${directory}/${name}`, 'r')
       files.push({ name, descriptor, sizeBytes: fs.fstatSync(descriptor).size })
     }

@@ -16,7 +16,7 @@ export type Change = 'none' | 'grown' | 'replaced' | 'deleted'
 export interface MirroredBatch {
   readonly path: string
   readonly position: number
-  /** Valid until the next one is read. */
+  /** The batch's bytes, which are valid only until the next batch is read. */
   readonly bytes: Buffer
 }
 
@@ -66,18 +66,18 @@ export class PartitionMirror {
 
   /** The whole batches of the copy that no earlier call has returned, in offset order. */
   *newBatches(): Generator<MirroredBatch, void> {
-    for (const [name, copied] of this.#segments()) {
-      if (copied.scanned === copied.sizeBytes) continue
-      for (const batch of batchesOf(`${this.to}/${name}`, copied)) {
-        copied.scanned = batch.position + batch.bytes.length
+    for (const [name, copiedFile] of this.#segments()) {
+      if (copiedFile.scanned === copiedFile.sizeBytes) continue
+      for (const batch of batchesOf(`${this.to}/${name}`, copiedFile)) {
+        copiedFile.scanned = batch.position + batch.bytes.length
         yield batch
       }
     }
   }
 
-  /** `newBatches` leaves out what the copy has now. Only the last segment is read, for its last batch boundary. */
+  /** Makes `newBatches` skip all batches copied so far. Reads only the last segment, to find where its batches end. */
   skipBatches(): void {
-    for (const [, copied] of this.#segments().slice(0, -1)) copied.scanned = copied.sizeBytes
+    for (const [, copiedFile] of this.#segments().slice(0, -1)) copiedFile.scanned = copiedFile.sizeBytes
     for (const _ of this.newBatches()) continue
   }
 
@@ -100,19 +100,19 @@ export class PartitionMirror {
     const { name, descriptor, sizeBytes } = file
     const path = `${this.to}/${name}`
     const { ino, mtimeMs, mode } = fs.fstatSync(descriptor)
-    const known = this.#files.get(name)
-    const isSameFile = known?.ino === ino
-    if (isSameFile && known.sizeBytes === sizeBytes && known.mtimeMs === mtimeMs) return 'none'
-    const hasGrown = isSameFile && isSegment(name) && continuesCopy(file, path, known.sizeBytes)
-    const change = known === undefined || hasGrown ? 'none' : this.#remove(name)
-    const from = hasGrown ? known.sizeBytes : 0
+    const previousCopy = this.#files.get(name)
+    const isSameFile = previousCopy?.ino === ino
+    if (isSameFile && previousCopy.sizeBytes === sizeBytes && previousCopy.mtimeMs === mtimeMs) return 'none'
+    const hasGrown = isSameFile && isSegment(name) && continuesCopy(file, path, previousCopy.sizeBytes)
+    const change = previousCopy === undefined || hasGrown ? 'none' : this.#remove(name)
+    const from = hasGrown ? previousCopy.sizeBytes : 0
     const end = await copyRange(file, { path, from, mode: (mode & 0o777) | 0o600, onBytes })
-    this.#files.set(name, { ino, mtimeMs, sizeBytes: end, scanned: hasGrown ? known.scanned : 0 })
+    this.#files.set(name, { ino, mtimeMs, sizeBytes: end, scanned: hasGrown ? previousCopy.scanned : 0 })
     return change === 'none' && isSegment(name) && end > from ? 'grown' : change
   }
 }
 
-/** A follower truncates segments in place, and inode numbers are reused. */
+/** Whether the segment has only grown. Compares bytes, because followers truncate in place and inodes are reused. */
 function continuesCopy({ descriptor, sizeBytes }: OpenFile, copy: string, copyBytes: number): boolean {
   if (sizeBytes < copyBytes) return false
   const length = Math.min(COMPARED_BYTES, copyBytes)
@@ -121,11 +121,11 @@ function continuesCopy({ descriptor, sizeBytes }: OpenFile, copy: string, copyBy
     fs.readSync(file, tail, 0, length, copyBytes - length)
     return tail
   }
-  const own = fs.openSync(copy, 'r')
+  const copyDescriptor = fs.openSync(copy, 'r')
   try {
-    return tailOf(own).equals(tailOf(descriptor))
+    return tailOf(copyDescriptor).equals(tailOf(descriptor))
   } finally {
-    fs.closeSync(own)
+    fs.closeSync(copyDescriptor)
   }
 }
 
@@ -135,14 +135,14 @@ async function copyRange(
   { path, from, mode, onBytes }: { path: string; from: number; mode: number; onBytes: OnBytes }
 ): Promise<number> {
   const target = await open(path, 'a', mode)
-  const piece = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, sizeBytes - from))
+  const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, sizeBytes - from))
   let position = from
   try {
     if (modeOf(path) !== mode) await target.chmod(mode)
     while (position < sizeBytes) {
-      const length = fs.readSync(descriptor, piece, 0, Math.min(piece.length, sizeBytes - position), position)
+      const length = fs.readSync(descriptor, chunk, 0, Math.min(chunk.length, sizeBytes - position), position)
       if (length === 0) break
-      await target.writeFile(piece.subarray(0, length))
+      await target.writeFile(chunk.subarray(0, length))
       position += length
       onBytes(length)
     }

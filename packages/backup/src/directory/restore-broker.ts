@@ -40,7 +40,7 @@ export async function restoreBroker<Cluster>(
   const copies = sources.map((from, index) => ({ from, to: targets[index] as string }))
   requireDiskSpace(targets[0] as string, sources)
   const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
-  const restoring = options.withProgress(async onBytes => {
+  const restoreTask = options.withProgress(async onBytes => {
     const copy = new LogsCopy(copies, onBytes)
     await copy.refresh()
     const copied = await copy.finish()
@@ -54,7 +54,7 @@ export async function restoreBroker<Cluster>(
     for (const each of copies) keepMetadataModes(each)
     return { targets, copied, damage, cluster, remote }
   })
-  return emptyOnFailure(targets, restoring)
+  return emptyOnFailure(targets, restoreTask)
 }
 
 /** The metadata, which contains credentials, and meta.properties were rewritten with this process's umask. */

@@ -13,19 +13,19 @@ export const NO_STORE = 'none'
 /** The partitions with remote segments. Reads a scratch copy, because opening the metadata log may change its files. */
 export async function tieredPartitionsIn(
   directories: readonly string[],
-  scratch: string,
+  scratchDirectory: string,
   metadata: CopiedMetadata
 ): Promise<string[]> {
   const logDir = directories.find(directory => fs.existsSync(`${directory}/${METADATA_DIRECTORY}`))
   if (logDir === undefined) return []
   try {
     for (const name of fs.readdirSync(logDir).filter(each => each === METADATA_DIRECTORY || each.startsWith('meta.')))
-      fs.cpSync(`${logDir}/${name}`, `${scratch}/${name}`, { recursive: true })
-    const remote = await readRemote([scratch], metadata)
-    const names = (remote?.logs ?? []).filter(({ log }) => log.segments.length > 0).map(nameOfLog)
+      fs.cpSync(`${logDir}/${name}`, `${scratchDirectory}/${name}`, { recursive: true })
+    const remoteMetadata = await readRemote([scratchDirectory], metadata)
+    const names = (remoteMetadata?.logs ?? []).filter(({ log }) => log.segments.length > 0).map(nameOfLog)
     return names.filter(name => directories.some(directory => fs.existsSync(`${directory}/${name}`)))
   } finally {
-    fs.rmSync(scratch, { recursive: true, force: true })
+    fs.rmSync(scratchDirectory, { recursive: true, force: true })
   }
 }
 

@@ -65,11 +65,11 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
 
 /** Returns the markers to replace, or null if the attempt has failed. Always ends with a refresh of the whole copy. */
 async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Replacement[] | null> {
-  const data = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
-  const holders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
+  const dataPartitions = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
+  const lockHolders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
   const isDrained = async (): Promise<boolean> => {
-    const untilMs = clock.monotonicMs() + MARKERS_MS_MAX
-    for (let isDone: (() => boolean) | undefined; clock.monotonicMs() < untilMs; await sleep(clock, POLL_MS)) {
+    const deadlineMs = clock.monotonicMs() + MARKERS_MS_MAX
+    for (let isDone: (() => boolean) | undefined; clock.monotonicMs() < deadlineMs; await sleep(clock, POLL_MS)) {
       await copy.refresh(TRANSACTIONS_TOPIC)
       states.read()
       isDone ??= states.pendingCommits()
@@ -77,24 +77,26 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
     }
     return false
   }
-  const holdersBefore = holders()
-  // Refresh twice, so that little is left to copy after the cut.
+  const holdersBefore = lockHolders()
+  // Refresh twice, so that little is left to copy after the cutoff time is chosen.
   for (let round = 0; round < 2; round++) {
     await copy.refresh()
-    for (const { mirror } of data()) mirror.skipBatches()
+    for (const { mirror } of dataPartitions()) mirror.skipBatches()
   }
   // A commit is acknowledged before its markers are written.
-  const hasEarlier = await isDrained()
+  const hasEarlierMarkers = await isDrained()
   const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
   await sleep(clock, POLL_MS)
-  const hasAll = hasEarlier && (await isDrained())
+  const hasAllMarkers = hasEarlierMarkers && (await isDrained())
   const changes = await copy.refresh()
   states.read()
-  const isSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
+  const isClockSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
   // After a restart the coordinator writes markers again, with another timestamp.
-  if (!hasAll || isSetBack || holders() !== holdersBefore) return null
-  const found = data().map(partition => lateCommitsIn(partition, changes.get(partition), cutMs))
-  return found.every(each => each !== null) ? found.flat() : null
+  if (!hasAllMarkers || isClockSetBack || lockHolders() !== holdersBefore) return null
+  const replacementsByPartition = dataPartitions().map(partition =>
+    lateCommitsIn(partition, changes.get(partition), cutMs)
+  )
+  return replacementsByPartition.every(each => each !== null) ? replacementsByPartition.flat() : null
 }
 
 /**
@@ -110,11 +112,11 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
     isCompacted ||= baseOffset !== (nextOffset ?? baseOffset)
     nextOffset = readLastOffset(bytes, 0) + 1
     isCompacted ||= readRecordCount(bytes, 0) !== nextOffset - baseOffset
-    const abort = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
-    if (abort === null) continue
+    const abortMarker = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
+    if (abortMarker === null) continue
     // Compaction rewrites a marker to give it a delete horizon.
-    isCompacted ||= abort.length !== bytes.length
-    replacements.push({ ...location, bytes: abort })
+    isCompacted ||= abortMarker.length !== bytes.length
+    replacements.push({ ...location, bytes: abortMarker })
   }
   return isCompacted && replacements.length > 0 ? null : replacements
 }
@@ -124,14 +126,14 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
  * value: int16 version, int32 coordinator epoch.
  */
 function abortFor(marker: Buffer): Buffer | null {
-  let abort: Buffer | null = null
+  let abortMarker: Buffer | null = null
   forEachRecord(marker, {}, ({ key, value, timestamp }) => {
     if (key?.readInt16BE(2) !== COMMIT || value === null) return
     const producer = { producerId: readProducerId(marker, 0), producerEpoch: readProducerEpoch(marker, 0) }
-    abort = buildEndMarker({ ...producer, isCommit: false, coordinatorEpoch: value.readInt32BE(2), timestamp })
-    stampOffsetAndEpoch(abort, 0, readBaseOffset(marker, 0), readLeaderEpoch(marker, 0))
+    abortMarker = buildEndMarker({ ...producer, isCommit: false, coordinatorEpoch: value.readInt32BE(2), timestamp })
+    stampOffsetAndEpoch(abortMarker, 0, readBaseOffset(marker, 0), readLeaderEpoch(marker, 0))
   })
-  return abort
+  return abortMarker
 }
 
 function replaceMarker({ path, position, bytes }: Replacement): void {
@@ -175,7 +177,7 @@ function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock:
   }
 }
 
-interface State {
+interface TransactionState {
   /** Offset of the id's latest record. */
   readonly offset: number
   readonly status: number | null
@@ -184,7 +186,7 @@ interface State {
 /** Reads the copy of `__transaction_state`, to list the transactional ids and the commits that lack markers. */
 class TransactionStates {
   readonly #copy: LogsCopy
-  readonly #byPartition = new Map<CopiedPartition, Map<string, State>>()
+  readonly #byPartition = new Map<CopiedPartition, Map<string, TransactionState>>()
 
   constructor(copy: LogsCopy) {
     this.#copy = copy
@@ -192,10 +194,10 @@ class TransactionStates {
 
   /** Returns a test of whether all commits that are in progress now have completed, as of a later `read`. */
   pendingCommits(): () => boolean {
-    const pending = [...this.#byPartition.values()].flatMap(states =>
+    const preparedCommits = [...this.#byPartition.values()].flatMap(states =>
       [...states].filter(([, { status }]) => status === PREPARE_COMMIT).map(([id, state]) => ({ states, id, state }))
     )
-    return () => pending.every(({ states, id, state }) => states.get(id) !== state)
+    return () => preparedCommits.every(({ states, id, state }) => states.get(id) !== state)
   }
 
   idsIn(partition: CopiedPartition): string[] {
@@ -205,7 +207,7 @@ class TransactionStates {
   /** Reads the records that were copied since the last call. */
   read(): void {
     for (const partition of this.#copy.partitions.filter(({ topic }) => topic === TRANSACTIONS_TOPIC)) {
-      const states = this.#byPartition.get(partition) ?? new Map<string, State>()
+      const states = this.#byPartition.get(partition) ?? new Map<string, TransactionState>()
       this.#byPartition.set(partition, states)
       for (const { bytes } of partition.mirror.newBatches()) {
         if (readRecordCount(bytes, 0) === 0) continue

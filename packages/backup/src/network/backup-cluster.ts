@@ -37,16 +37,16 @@ export interface ClusterBackupOptions extends TaskHost, Pick<CutOptions, 'onRetr
 /** Rejects with CorruptBackupError if the cluster serves, or the disk stores, corrupt data. */
 export async function backupCluster(cluster: ClusterClient, options: ClusterBackupOptions): Promise<ClusterBackup> {
   const { target, clock, onRetry, retryTimeoutMs = RETRY_TIMEOUT_MS } = options
-  const local = await localLogDirs(cluster)
-  requireOutside(target, local)
+  const localDirectories = await localLogDirs(cluster)
+  requireOutside(target, localDirectories)
   makePrivate(target)
   return options.withProgress(async report => {
     let uncheckedBytesLeft = 0
     const onBytes = (bytes: number): void => {
       report(bytes)
       uncheckedBytesLeft -= bytes
-      if (uncheckedBytesLeft >= 0 || local.length === 0) return
-      requireDiskSpace(target, local, SPACE_CHECK_BYTES)
+      if (uncheckedBytesLeft >= 0 || localDirectories.length === 0) return
+      requireDiskSpace(target, localDirectories, SPACE_CHECK_BYTES)
       uncheckedBytesLeft = SPACE_CHECK_BYTES
     }
     const manifest = await saveCluster({
@@ -58,7 +58,7 @@ export async function backupCluster(cluster: ClusterClient, options: ClusterBack
       onRetry,
       onBytes
     }).catch(rethrowWithRemedy)
-    const hasSecure = local.some(directory => copyReadableSecure(directory, target))
+    const hasSecure = localDirectories.some(directory => copyReadableSecure(directory, target))
     if (options.shouldVerify) await verify(target, manifest, report)
     restrictTree(target, 0)
     writeManifest(target, manifest)
@@ -66,7 +66,7 @@ export async function backupCluster(cluster: ClusterClient, options: ClusterBack
   })
 }
 
-/** The backup may run as another user than the broker. */
+/** Copies the secure directory if it is readable, which it may not be for a user other than the broker's. */
 function copyReadableSecure(directory: string, target: string): boolean {
   try {
     return copySecure(directory, target) > 0

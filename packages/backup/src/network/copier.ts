@@ -35,7 +35,7 @@ export class Copier {
   readonly #options: CopierOptions
   readonly #copies = new Map<string, PartitionCopy>()
   /** When the first batch of each copy was requested. */
-  readonly #beganMs = new WeakMap<PartitionCopy, number>()
+  readonly #firstFetchMs = new WeakMap<PartitionCopy, number>()
   /** The leader epoch in which each copy was last known to be a prefix of the log. */
   readonly #checkedEpochs = new WeakMap<PartitionCopy, number>()
   /** The end offsets of the first pass. */
@@ -53,10 +53,10 @@ export class Copier {
 
   /** Requests the high watermarks, as the offsets to copy up to. Discards copies that no longer match the log. */
   async targets(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
-    const targets = await mapConcurrently([...groupByLeader(partitions)], async ([leaderId, led]) => {
-      const bounds = await this.#options.source.bounds(leaderId, led)
-      return bounds.map(({ logStartOffset, highWatermark }, at): CopyTarget => {
-        const partition = led[at] as SourcePartition
+    const targets = await mapConcurrently([...groupByLeader(partitions)], async ([leaderId, leaderPartitions]) => {
+      const bounds = await this.#options.source.bounds(leaderId, leaderPartitions)
+      return bounds.map(({ logStartOffset, highWatermark }, index): CopyTarget => {
+        const partition = leaderPartitions[index] as SourcePartition
         const copy = this.#copyOf(partition)
         const isOutOfRange = copy.nextOffset <= logStartOffset || copy.nextOffset > highWatermark
         if (isOutOfRange || logStartOffset < copy.startOffset) copy.restartAt(logStartOffset)
@@ -85,30 +85,33 @@ export class Copier {
 
   /** Removes the copies of all other partitions: their topics were deleted. */
   keepOnly(targets: readonly CopyTarget[]): void {
-    const needed = new Set(targets.map(({ copy }) => copy))
-    for (const copy of this.#copies.values()) if (!needed.has(copy)) copy.restartAt(0)
+    const neededCopies = new Set(targets.map(({ copy }) => copy))
+    for (const copy of this.#copies.values()) if (!neededCopies.has(copy)) copy.restartAt(0)
   }
 
   async #copy(targets: readonly CopyTarget[], hasFixedEnd: boolean): Promise<void> {
     const { source, clock } = this.#options
     const byLeader = Map.groupBy(targets, ({ partition }) => partition.leaderId)
-    await mapConcurrently([...byLeader], async ([leaderId, led], hasFailed) => {
-      for (let left = led.filter(each => this.#isBehind(each)); left.length > 0 && !hasFailed(); ) {
-        const requested = left.slice(0, PARTITIONS_PER_FETCH)
-        for (const { copy } of requested) if (copy.bytes === 0) this.#beganMs.set(copy, clock.monotonicMs())
+    await mapConcurrently([...byLeader], async ([leaderId, leaderPartitions], hasFailed) => {
+      for (
+        let remainingTargets = leaderPartitions.filter(each => this.#isBehind(each));
+        remainingTargets.length > 0 && !hasFailed();
+      ) {
+        const fetchTargets = remainingTargets.slice(0, PARTITIONS_PER_FETCH)
+        for (const { copy } of fetchTargets) if (copy.bytes === 0) this.#firstFetchMs.set(copy, clock.monotonicMs())
         const results = await source.fetch(
           leaderId,
-          requested.map(({ partition, copy }) => ({ partition, offset: copy.nextOffset, lastEpoch: copy.lastEpoch }))
+          fetchTargets.map(({ partition, copy }) => ({ partition, offset: copy.nextOffset, lastEpoch: copy.lastEpoch }))
         )
-        const hasMoved = results.map((fetched, at) =>
-          this.#applyFetch(requested[at] as CopyTarget, fetched, hasFixedEnd)
+        const progressFlags = results.map((result, index) =>
+          this.#applyFetch(fetchTargets[index] as CopyTarget, result, hasFixedEnd)
         )
-        const behind = requested.filter(each => this.#isBehind(each))
-        if (behind.length === requested.length && !hasMoved.includes(true))
+        const laggingTargets = fetchTargets.filter(each => this.#isBehind(each))
+        if (laggingTargets.length === fetchTargets.length && !progressFlags.includes(true))
           throw new RetriableCutError(
-            `broker ${leaderId} sends no records of ${nameOf((requested[0] as CopyTarget).partition)}`
+            `broker ${leaderId} sends no records of ${nameOf((fetchTargets[0] as CopyTarget).partition)}`
           )
-        left = [...behind, ...left.slice(requested.length)]
+        remainingTargets = [...laggingTargets, ...remainingTargets.slice(fetchTargets.length)]
       }
     })
   }
@@ -135,7 +138,7 @@ export class Copier {
     }
     this.#checkedEpochs.set(copy, partition.leaderEpoch)
     const { isCompacted, deleteRetentionMs } = partition.topic
-    const isOld = isCompacted && clock.monotonicMs() - (this.#beganMs.get(copy) ?? 0) >= deleteRetentionMs
+    const isOld = isCompacted && clock.monotonicMs() - (this.#firstFetchMs.get(copy) ?? 0) >= deleteRetentionMs
     const { bytes, hasGap } = copy.append(batches, { isOld, untilOffset: hasFixedEnd ? target.endOffset : Infinity })
     onBytes(bytes)
     if (hasGap && hasFixedEnd) throw new RetriableCutError(`${name} was compacted before it was copied`)

@@ -1,4 +1,4 @@
-// Copies a running cluster up to a consistent cut (see cut/protocol.ts), and retries while it makes progress.
+// Copies a running cluster up to consistent end offsets (see cut/protocol.ts), and retries while it makes progress.
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
@@ -20,36 +20,40 @@ export interface CutOptions extends CopierOptions {
 
 export interface CopiedCut {
   readonly metadata: ClusterMetadata
-  /** Wall time: everything that was acknowledged before is in the cut. */
+  /** The backup contains every record that was acknowledged before this wall-clock time. */
   readonly atMs: number
   /** Every partition but those of `__transaction_state`. Each ends at its copy's `nextOffset`. */
   readonly targets: readonly CopyTarget[]
 }
 
-/** Retries until a cut succeeds. Rejects with the last RetriableCutError after `retryTimeoutMs` without progress. */
+/**
+ * Retries until the copy is consistent. Rejects with the last RetriableCutError after `retryTimeoutMs` without
+ * progress.
+ */
 export async function copyCut(options: CutOptions): Promise<CopiedCut> {
   const { clock, retryTimeoutMs, onRetry } = options
   let bytes = 0
-  const onBytes = (more: number): void => {
-    bytes += more
-    options.onBytes(more)
+  const onBytes = (addedBytes: number): void => {
+    bytes += addedBytes
+    options.onBytes(addedBytes)
   }
   const copier = new Copier({ ...options, onBytes })
-  let sinceMs: number | null = null
+  let lastProgressMs: number | null = null
   let leastBacklog = Infinity
   let longAttempts = 0
   for (let attempt = 0; ; attempt++) {
-    const began = { atMs: clock.monotonicMs(), bytes }
+    const attemptStart = { atMs: clock.monotonicMs(), bytes }
     try {
       return await attemptCut(options, copier)
     } catch (error) {
       if (!(error instanceof RetriableCutError)) throw error
       const nowMs = clock.monotonicMs()
       const { backlog } = copier
-      const isLong = nowMs - began.atMs > PROGRESS_MS && bytes > began.bytes
-      if (sinceMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX)) sinceMs = nowMs
+      const isLong = nowMs - attemptStart.atMs > PROGRESS_MS && bytes > attemptStart.bytes
+      if (lastProgressMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX))
+        lastProgressMs = nowMs
       leastBacklog = Math.min(leastBacklog, backlog)
-      if (nowMs - sinceMs >= retryTimeoutMs) throw error
+      if (nowMs - lastProgressMs >= retryTimeoutMs) throw error
       onRetry(error)
       await sleep(clock, pauseMs(DEFAULT_RETRY, attempt))
       onBytes(0)
@@ -60,30 +64,32 @@ export async function copyCut(options: CutOptions): Promise<CopiedCut> {
 async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promise<CopiedCut> {
   // Catch up twice, so that little is left to read while commits are held.
   await copier.catchUp(copiedPartitionsOf(await source.metadata(false)))
-  const before = await source.metadata(false)
-  await copier.catchUp(copiedPartitionsOf(before))
+  const initialMetadata = await source.metadata(false)
+  await copier.catchUp(copiedPartitionsOf(initialMetadata))
   const atMs = clock.wallMs()
-  let pending: readonly CopyTarget[] = []
+  let uncompactedTargets: readonly CopyTarget[] = []
   const release = async (ids: readonly number[]): Promise<void> =>
     void (await mapConcurrently(ids, id => source.release(id)))
   const requests: CutRequests<SourcePartition, CopyTarget, ClusterMetadata> = {
     label: 'backup',
     async hold(coordinators) {
-      await mapConcurrently([...coordinators], async ([id, expected]) => requireLoaded(expected, await source.hold(id)))
+      await mapConcurrently([...coordinators], async ([id, partitions]) =>
+        requireLoaded(partitions, await source.hold(id))
+      )
     },
     release,
     abandon: ids => release(ids).catch(() => {}),
     async readEnds(partitions, step) {
       if (step !== 'data') return copier.catchUp(partitions)
-      pending = await copier.targets(partitions.filter(({ topic }) => !topic.isCompacted))
-      // Copy compacted topics now: after the hold, compaction could replace their records with ones beyond the cut.
-      return [...(await copier.catchUp(partitions.filter(({ topic }) => topic.isCompacted))), ...pending]
+      uncompactedTargets = await copier.targets(partitions.filter(({ topic }) => !topic.isCompacted))
+      // Copy compacted topics now: once commits resume, compaction could drop records that the backup needs.
+      return [...(await copier.catchUp(partitions.filter(({ topic }) => topic.isCompacted))), ...uncompactedTargets]
     },
     readMetadata: () => source.metadata(true).then(metadata => ({ metadata, partitions: partitionsOf(metadata) })),
     currentTopics: async () => (await source.metadata(false)).topics
   }
-  const { metadata, ends: targets } = await takeCut(requests, partitionsOf(before))
-  await copier.finish(pending)
+  const { metadata, ends: targets } = await takeCut(requests, partitionsOf(initialMetadata))
+  await copier.finish(uncompactedTargets)
   copier.keepOnly(targets)
   return { metadata, atMs, targets }
 }

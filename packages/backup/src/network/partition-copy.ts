@@ -27,7 +27,7 @@ export interface AppendResult {
 export interface AppendLimits {
   /** Batches from this offset on are left out. */
   readonly untilOffset: number
-  /** The copy is older than `delete.retention.ms`: a gap may hide a tombstone or marker for a record that it has. */
+  /** The copy is older than `delete.retention.ms`, so a gap may hide a tombstone or marker of a copied record. */
   readonly isOld: boolean
 }
 
@@ -46,8 +46,8 @@ export class PartitionCopy {
   /** The copy may lack a tombstone or transaction marker that compaction has removed, so it must be fetched again. */
   mayLackTombstones = false
   #recordCount = 0
-  /** The previous pass. If this one finds as many records up to its end, compaction has removed none of them. */
-  #previous: { readonly nextOffset: number; readonly recordCount: number } | null = null
+  /** Where the previous pass ended. An equal record count at that offset shows that compaction has removed nothing. */
+  #previousPass: { readonly nextOffset: number; readonly recordCount: number } | null = null
 
   constructor(disk: Disk, path: string, name: string) {
     this.#disk = disk
@@ -57,7 +57,7 @@ export class PartitionCopy {
 
   /** Discards everything; the next batch is the one that contains `offset`. */
   restartAt(offset: number): void {
-    this.#previous = this.mayLackTombstones ? { nextOffset: this.nextOffset, recordCount: this.#recordCount } : null
+    this.#previousPass = this.mayLackTombstones ? { nextOffset: this.nextOffset, recordCount: this.#recordCount } : null
     if (this.bytes > 0) this.#disk.unlink(this.#path)
     this.startOffset = this.nextOffset = offset
     this.bytes = this.checksum = this.#recordCount = 0
@@ -67,15 +67,17 @@ export class PartitionCopy {
 
   /** Appends fetched batches. On a CRC mismatch, throws CorruptBatchError and appends nothing. */
   append(batches: Buffer, { untilOffset, isOld }: AppendLimits): AppendResult {
-    walkBatches(batches, (at, sizeBytes) => {
-      if (computeCrc(batches, at, at + sizeBytes) === readCrc(batches, at)) return
-      throw new CorruptBatchError(`${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, at)}`)
+    walkBatches(batches, (position, sizeBytes) => {
+      if (computeCrc(batches, position, position + sizeBytes) === readCrc(batches, position)) return
+      throw new CorruptBatchError(
+        `${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, position)}`
+      )
     })
     let hasGap = false
     let end = 0
-    walkBatches(batches, (at, sizeBytes) => {
+    walkBatches(batches, (position, sizeBytes) => {
       if (this.nextOffset >= untilOffset) return false
-      const batch = batches.subarray(at, at + sizeBytes)
+      const batch = batches.subarray(position, position + sizeBytes)
       if (this.bytes + end > 0 && readBaseOffset(batch, 0) < this.nextOffset) this.#trim(batch)
       const isCompacted = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
       if (isCompacted || readBaseOffset(batch, 0) > this.nextOffset) {
@@ -83,7 +85,7 @@ export class PartitionCopy {
         this.mayLackTombstones ||= isOld && this.bytes > 0
       }
       this.#count(batch)
-      end = at + sizeBytes
+      end = position + sizeBytes
       return true
     })
     if (end > 0) this.#write(batches.subarray(0, end))
@@ -107,8 +109,8 @@ export class PartitionCopy {
     this.nextOffset = readLastOffset(batch, 0) + 1
     this.lastEpoch = readLeaderEpoch(batch, 0)
     this.#recordCount += readRecordCount(batch, 0)
-    const previous = this.#previous
-    if (previous?.nextOffset === this.nextOffset && previous.recordCount === this.#recordCount)
+    const previousPass = this.#previousPass
+    if (previousPass?.nextOffset === this.nextOffset && previousPass.recordCount === this.#recordCount)
       this.mayLackTombstones = false
   }
 

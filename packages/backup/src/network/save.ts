@@ -1,4 +1,4 @@
-// Writes a cluster backup: the batches of all partitions up to a cut, the metadata, and what the manifest says of them.
+// Writes a cluster backup (the batches of all partitions, and the metadata) and builds its manifest.
 import { crc32 } from 'node:zlib'
 import { replaceWhole, syncedFile } from '@streambus/base'
 import type { ClusterManifest, SavedPartition } from '../manifest.ts'
@@ -36,12 +36,12 @@ export async function saveCluster(options: CutOptions): Promise<ClusterManifest>
       manifestEntryOf(copies.get(partitionPath(backup, topicId, index)), leaderEpoch)
     )
   }))
-  const all = topics.flatMap(({ partitions }) => partitions)
+  const savedPartitions = topics.flatMap(({ partitions }) => partitions)
   return {
     createdAt: new Date(atMs).toISOString(),
     clusterId: metadata.clusterId,
-    partitions: all.length,
-    bytes: all.reduce((sum, { bytes }) => sum + bytes, metadata.records.length),
+    partitions: savedPartitions.length,
+    bytes: savedPartitions.reduce((sum, { bytes }) => sum + bytes, metadata.records.length),
     brokerIds: metadata.brokerIds,
     metadataChecksum: crc32(metadata.records),
     topics

@@ -34,7 +34,7 @@ export class WireSource implements BackupSource {
   }
 
   metadata(includeRecords: boolean): Promise<ClusterMetadata> {
-    return retriable(async () => {
+    return withRetriableErrors(async () => {
       if (this.#brokerIds.length === 0)
         this.#brokerIds = (await this.#cluster.metadata([])).brokers.map(({ nodeId }) => nodeId)
       try {
@@ -57,7 +57,7 @@ export class WireSource implements BackupSource {
   }
 
   bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]> {
-    return retriable(async () => {
+    return withRetriableErrors(async () => {
       // Read the log start first, so that it cannot exceed the end offset.
       const starts = await this.#listOffsets(leaderId, partitions, EARLIEST)
       const ends = await this.#listOffsets(leaderId, partitions, LATEST)
@@ -82,7 +82,7 @@ export class WireSource implements BackupSource {
   }
 
   #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly FetchResult[]> {
-    return retriable(async () => {
+    return withRetriableErrors(async () => {
       const topics = positions.map(({ partition: { topic, index, leaderEpoch }, offset, lastEpoch }) => {
         const at = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
         const partitions = [{ partition: index, ...at, partitionMaxBytes: PARTITION_BYTES_MAX }]
@@ -95,14 +95,14 @@ export class WireSource implements BackupSource {
       return positions.map(({ partition }, at) => {
         const result = resultOf(partition, results[at], Errors.OFFSET_OUT_OF_RANGE.code)
         const { errorCode, divergingEpoch, records, logStartOffset, highWatermark } = result
-        const isLost = errorCode !== 0 || divergingEpoch.epoch >= 0
-        return { logStartOffset, highWatermark, batches: isLost ? null : (records ?? EMPTY) }
+        const isPositionInvalid = errorCode !== 0 || divergingEpoch.epoch >= 0
+        return { logStartOffset, highWatermark, batches: isPositionInvalid ? null : (records ?? EMPTY) }
       })
     })
   }
 
   #holdCommits(brokerId: number, release: boolean): Promise<readonly CoordinatorShard[]> {
-    return retriable(async () => {
+    return withRetriableErrors(async () => {
       const response = await this.#send(brokerId, holdCommitsApi, { holdId: this.#holdId, release })
       check(`the transactions of broker ${brokerId}`, response)
       return response.shards
@@ -159,7 +159,7 @@ export function isAddressError(error: unknown): error is WireError {
   return error instanceof WireError && (error.failure === 'advertised-unreachable' || error.failure === 'not-kafka')
 }
 
-async function retriable<T>(run: () => Promise<T>): Promise<T> {
+async function withRetriableErrors<T>(run: () => Promise<T>): Promise<T> {
   try {
     return await run()
   } catch (error) {

@@ -25,23 +25,27 @@ export interface RestoreBrokersOptions
 }
 
 /** The same arguments give the same plan on every machine. Throws CorruptBackupError. */
-export function planClusterRestore<Plan extends RestorePlan>(saved: SavedCluster, options: PlanOptions<Plan>): Plan {
+export function planClusterRestore<Plan extends RestorePlan>(backup: SavedCluster, options: PlanOptions<Plan>): Plan {
   const { planner, brokerIds, restoreId, droppedUser } = options
-  const seed = JSON.stringify([restoreId, saved.id, ...(droppedUser === undefined ? [] : [droppedUser])])
-  const origin = saved.cut === undefined ? undefined : saved.location
-  const plan = planner({ records: saved.metadata, brokerIds, seed, origin, droppedUser })
-  requireContinuous(saved, plan)
+  const seed = JSON.stringify([restoreId, backup.id, ...(droppedUser === undefined ? [] : [droppedUser])])
+  const origin = backup.cut === undefined ? undefined : backup.location
+  const plan = planner({ records: backup.metadata, brokerIds, seed, origin, droppedUser })
+  requireContinuous(backup, plan)
   return plan
 }
 
-/** A gap would hide lost records, and a local log that ends too early would reuse the offsets of remote ones. */
+/**
+ * Throws CorruptBackupError unless each local log continues its remote log. A gap would hide lost records, and a local
+ * log that ends too early would reuse the offsets of remote records.
+ */
 function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestorePlan): void {
-  const locals = new Map(logs.map(log => [nameOfLog(log), log]))
-  for (const { log: remote, ...partition } of remoteLogs) {
+  const localLogs = new Map(logs.map(log => [nameOfLog(log), log]))
+  for (const { log: remoteLog, ...partition } of remoteLogs) {
     const name = nameOfLog(partition)
-    const { startOffset = 0, endOffset = 0 } = locals.get(name) ?? {}
-    if (remote.segments.length === 0 || (startOffset <= remote.endOffset && remote.endOffset <= endOffset)) continue
-    const problem = `its remote log ends at offset ${remote.endOffset}, outside ${startOffset} to ${endOffset}`
+    const { startOffset = 0, endOffset = 0 } = localLogs.get(name) ?? {}
+    if (remoteLog.segments.length === 0 || (startOffset <= remoteLog.endOffset && remoteLog.endOffset <= endOffset))
+      continue
+    const problem = `its remote log ends at offset ${remoteLog.endOffset}, outside ${startOffset} to ${endOffset}`
     throw new CorruptBackupError(`${name} is incomplete in ${cut?.name}: ${problem}; ${cut?.alternatives}`)
   }
 }
@@ -49,26 +53,26 @@ function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestoreP
 /** Writes and fsyncs all replicas. The metadata is written last, so that no broker can start on a partial restore. */
 export async function restoreBrokers(options: RestoreBrokersOptions): Promise<void> {
   const { disk, plan, logDirs } = options
-  const opened = new Map<string, LogDirectory>()
+  const openDirectories = new Map<string, LogDirectory>()
   try {
-    for (const path of [...logDirs.values()].flat()) opened.set(path, LogDirectory.open(disk, path))
-    const checkpoints = await restorePartitions(options, opened)
+    for (const path of [...logDirs.values()].flat()) openDirectories.set(path, LogDirectory.open(disk, path))
+    const checkpoints = await restorePartitions(options, openDirectories)
     for (const [nodeId, directories] of logDirs) {
-      for (const path of directories) opened.get(path)?.saveCheckpoints(checkpoints.get(path) ?? [])
+      for (const path of directories) openDirectories.get(path)?.saveCheckpoints(checkpoints.get(path) ?? [])
       await plan.writeMetadata(nodeId, directories, options)
-      for (const path of directories) opened.get(path)?.markClean(plan.cleanMarker)
+      for (const path of directories) openDirectories.get(path)?.markClean(plan.cleanMarker)
     }
   } finally {
-    for (const directory of opened.values()) directory.release()
+    for (const directory of openDirectories.values()) directory.release()
   }
 }
 
 async function restorePartitions(
   options: RestoreBrokersOptions,
-  opened: ReadonlyMap<string, LogDirectory>
+  openDirectories: ReadonlyMap<string, LogDirectory>
 ): Promise<ReadonlyMap<string, readonly Checkpoint[]>> {
   const { disk, saved, plan, logDirs, onBytes } = options
-  const checkpoints = new Map([...opened.keys()].map(path => [path, [] as Checkpoint[]]))
+  const checkpoints = new Map([...openDirectories.keys()].map(path => [path, [] as Checkpoint[]]))
   const countIn = (path: string): number => checkpoints.get(path)?.length ?? 0
   const cutMs = Date.parse(saved.createdAt)
   const logs = saved.logs.filter(({ topicId, index }) => plan.replicasOf(topicId, index).some(id => logDirs.has(id)))
@@ -77,7 +81,9 @@ async function restorePartitions(
     const { topic, topicId, index, startOffset } = log
     const replicas = plan.replicasOf(topicId, index)
     const replicaLogDirs = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
-    const directories = replicaLogDirs.map(logDir => (opened.get(logDir) as LogDirectory).partitionPath(topic, index))
+    const directories = replicaLogDirs.map(logDir =>
+      (openDirectories.get(logDir) as LogDirectory).partitionPath(topic, index)
+    )
     const end = await restorePartition({ ...options, saved: log, read, directories, cutMs })
     for (const directory of directories) writeTopicId(disk, directory, topicId)
     const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }

@@ -1,4 +1,4 @@
-// Verifies a cluster backup or a cut, or restores it into the log directories of a new cluster's brokers.
+// Verifies a cluster backup or a restore point, or restores it into the log directories of a new cluster.
 
 import { randomUUID } from 'node:crypto'
 import { nodeDisk, nodePrng } from '@streambus/base/node'
@@ -47,13 +47,13 @@ export interface RestoredCluster<Plan> {
 
 /** Reads and checks all that a restore needs. Rejects with CorruptBackupError if the metadata is unusable. */
 export async function verifyCluster(
-  saved: SavedCluster,
+  backup: SavedCluster,
   { planner, withProgress }: ClusterRestoreHost<RestorePlan>
 ): Promise<{ readonly plan: RestorePlan; readonly damage: readonly string[] }> {
-  const plan = planClusterRestore(saved, { planner, brokerIds: saved.brokerIds, restoreId: '' })
+  const plan = planClusterRestore(backup, { planner, brokerIds: backup.brokerIds, restoreId: '' })
   const damage = await withProgress(async onBytes => [
-    ...(await verifyLogs(saved, onBytes)),
-    ...((await saved.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
+    ...(await verifyLogs(backup, onBytes)),
+    ...((await backup.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
   ])
   return { plan, damage }
 }
@@ -78,16 +78,16 @@ export async function restoreCluster<Plan extends RestorePlan>(
   for (const root of roots) requireDiskSpace(root, [], bytes / roots.length)
   const skipped: string[] = []
   const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.push(message) : undefined
-  const restoring = withProgress(async onBytes => {
-    const found = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
+  const restoreTask = withProgress(async onBytes => {
+    const remoteProblems = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
     for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, OWNER_ONLY_MODE)
     if (cut === undefined)
       for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
     await restoreBrokers({ saved, disk: nodeDisk, clock, prng: nodePrng, plan, logDirs, onBytes, onSkipped })
     for (const root of roots) restrictTree(root, 0)
-    return found
+    return remoteProblems
   })
-  const damage = await emptyOnFailure(roots, restoring).catch((error: unknown) => {
+  const damage = await emptyOnFailure(roots, restoreTask).catch((error: unknown) => {
     if (cut === undefined || !(error instanceof CorruptBackupError)) throw error
     const remedy = `${cut.alternatives}. Those may need the same pack; --skip-damaged restores the intact records`
     throw new CorruptBackupError(`${cut.name} cannot be restored: ${error.message}; ${remedy}`, { cause: error })
@@ -96,15 +96,15 @@ export async function restoreCluster<Plan extends RestorePlan>(
 }
 
 /** Several brokers get a directory each, named by the id, as `start --brokers` expects. Throws BackupUsageError. */
-function layoutOf(saved: SavedCluster, options: ClusterRestoreOptions): Layout {
+function layoutOf(backup: SavedCluster, options: ClusterRestoreOptions): Layout {
   const { brokers, nodeId, restoreId } = options
   const roots = namedDirectories(options.logDirs ?? '')
   if (roots.length === 0 || new Set(roots).size < roots.length)
     throw new BackupUsageError('--log-dirs: the restore of a cluster requires target directories, without duplicates')
-  const brokerIds = brokers === undefined ? saved.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
+  const brokerIds = brokers === undefined ? backup.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
   if ((nodeId === undefined) !== (restoreId === undefined)) {
-    const why = 'the same for all brokers of one restore, and different for each restore'
-    throw new BackupUsageError(`--node-id and --restore-id require each other; the restore id must be ${why}`)
+    const requirement = 'the same for all brokers of one restore, and different for each restore'
+    throw new BackupUsageError(`--node-id and --restore-id require each other; the restore id must be ${requirement}`)
   }
   if (nodeId !== undefined && !brokerIds.includes(nodeId))
     throw new BackupUsageError(`--node-id ${nodeId}: the restored cluster has brokers ${brokerIds.join(', ')}`)
@@ -114,7 +114,7 @@ function layoutOf(saved: SavedCluster, options: ClusterRestoreOptions): Layout {
   return { brokerIds, roots, logDirs: new Map(localIds.map(id => [id, directoriesOf(id)])) }
 }
 
-/** `start --brokers N` runs the ids 1 to N. */
+/** Whether one `start --brokers N` command can run the restored brokers, which requires the ids 1 to N. */
 export function startsTogether({ brokerIds, logDirs }: Layout): boolean {
   return logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1)
 }

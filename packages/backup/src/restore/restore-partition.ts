@@ -35,9 +35,9 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
       if (offset > 0) for (const log of logs) log.restartAt(offset)
       hasStarted = true
     }
-    const onBatches = (all: Buffer): void => {
-      onBytes(all.length)
-      const batches = hasStarted ? all : withoutDeleted(all, startOffset)
+    const onBatches = (savedBatches: Buffer): void => {
+      onBytes(savedBatches.length)
+      const batches = hasStarted ? savedBatches : withoutDeleted(savedBatches, startOffset)
       if (batches.length === 0) return
       if (!hasStarted) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
       for (const log of logs) log.appendAsFollower(batches, leaderEpoch, () => {})
@@ -68,13 +68,15 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
   }
 }
 
-/** Retention and DeleteRecords may have moved the log start after these were copied. */
+/**
+ * Drops the batches below the log start offset, which retention or DeleteRecords may have advanced during the backup.
+ */
 function withoutDeleted(batches: Buffer, startOffset: number): Buffer {
-  let from = 0
+  let startPosition = 0
   walkBatches(batches, (at, sizeBytes) => {
     if (readLastOffset(batches, at) >= startOffset) return false
-    from = at + sizeBytes
+    startPosition = at + sizeBytes
     return true
   })
-  return batches.subarray(from)
+  return batches.subarray(startPosition)
 }

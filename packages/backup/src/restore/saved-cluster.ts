@@ -1,4 +1,4 @@
-// What a restore needs from its source: a cluster backup in a directory, or a cut in an object store.
+// The source of a restore: a cluster backup in a directory, or a restore point (cut) in an object store.
 import type { CorruptBackupError } from '../errors.ts'
 import type { OnBytes, RestorePlan } from '../host.ts'
 import type { SavedPartition } from '../manifest.ts'
@@ -29,7 +29,7 @@ export interface RemoteCheck {
 }
 
 export interface SavedCluster {
-  /** The directory or the URL. */
+  /** The backup's directory, or the object store's URL. */
   readonly location: string
   /** Differs between backups, so that brokers from different ones never form a cluster. */
   readonly id: string
@@ -40,10 +40,10 @@ export interface SavedCluster {
   readonly logs: readonly SavedLog[]
   /** The caller must read exactly these logs, in this order, so that the source can read ahead. */
   open(logs: readonly SavedLog[]): ReadLog
-  /** Set for a cut in an object store. A backup directory has no remote segments. */
+  /** Set for a restore point in an object store. A backup directory has no remote segments. */
   readonly cut?: {
     readonly name: string
-    /** The remedy for a corrupt cut. */
+    /** A message that suggests earlier restore points, in case this restore point is corrupt. */
     readonly alternatives: string
     /** Resolves with a message for each remote segment that is missing or corrupt. */
     checkRemote(check: RemoteCheck): Promise<string[]>

@@ -14,8 +14,9 @@ const READ_BYTES = 4 * 1024 * 1024
 export function savedDirectory(disk: Disk, backup: string, manifest: ClusterManifest): SavedCluster {
   const { createdAt, brokerIds, topics } = manifest
   const files = new Map<SavedLog, SavedPartition>()
-  for (const { name: topic, partitions, ...common } of topics)
-    for (const [index, saved] of partitions.entries()) files.set({ topic, index, ...common, ...saved }, saved)
+  for (const { name: topic, partitions, ...topicFields } of topics)
+    for (const [index, savedPartition] of partitions.entries())
+      files.set({ topic, index, ...topicFields, ...savedPartition }, savedPartition)
   const read: ReadLog = async (log, { onBatches, onCorruption }) => {
     try {
       await readFile(disk, partitionPath(backup, log.topicId, log.index), files.get(log) as SavedPartition, onBatches)
@@ -38,26 +39,26 @@ function readMetadata(disk: Disk, path: string, checksum: number): Buffer {
 async function readFile(
   disk: Disk,
   path: string,
-  saved: SavedPartition,
+  savedPartition: SavedPartition,
   visit: (batches: Buffer) => void
 ): Promise<void> {
-  const found = disk.sizeOf(path)
-  if ((found ?? 0) !== saved.bytes)
+  const fileSize = disk.sizeOf(path)
+  if ((fileSize ?? 0) !== savedPartition.bytes)
     throw new CorruptBackupError(
-      found === null ? `${path} is missing` : `${path} has ${found} bytes, not ${saved.bytes}`
+      fileSize === null ? `${path} is missing` : `${path} has ${fileSize} bytes, not ${savedPartition.bytes}`
     )
-  if (saved.bytes === 0) return
+  if (savedPartition.bytes === 0) return
   const file = disk.open(path, { readOnly: true })
   try {
     let checksum = 0
-    for (let position = 0, readBytes = READ_BYTES; position < saved.bytes; ) {
-      const buffer = Buffer.allocUnsafe(Math.min(readBytes, saved.bytes - position))
-      const read = buffer.subarray(0, file.read(buffer, position))
-      const wholeBytes = walkBatches(read, () => true)
-      const batches = read.subarray(0, wholeBytes)
+    for (let position = 0, readBytes = READ_BYTES; position < savedPartition.bytes; ) {
+      const buffer = Buffer.allocUnsafe(Math.min(readBytes, savedPartition.bytes - position))
+      const chunk = buffer.subarray(0, file.read(buffer, position))
+      const wholeBytes = walkBatches(chunk, () => true)
+      const batches = chunk.subarray(0, wholeBytes)
       if (batches.length === 0) {
-        readBytes = read.length < HEADER_BYTES ? 0 : readSizeInBytes(read, 0)
-        if (readBytes > buffer.length && position + readBytes <= saved.bytes) continue
+        readBytes = chunk.length < HEADER_BYTES ? 0 : readSizeInBytes(chunk, 0)
+        if (readBytes > buffer.length && position + readBytes <= savedPartition.bytes) continue
         throw new CorruptBackupError(`${path} has no complete batch at byte ${position}`)
       }
       checksum = crc32(batches, checksum)
@@ -65,7 +66,7 @@ async function readFile(
       position += batches.length
       await setImmediate()
     }
-    if (checksum !== saved.checksum) throw new CorruptBackupError(`${path} has a checksum mismatch`)
+    if (checksum !== savedPartition.checksum) throw new CorruptBackupError(`${path} has a checksum mismatch`)
   } finally {
     file.close()
   }

@@ -11,10 +11,10 @@ import type { OnBytes } from '../host.ts'
 import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
 
 /** Resolves with a message for each missing or corrupt offset range. */
-export async function verifyLogs(saved: SavedCluster, onBytes: OnBytes): Promise<string[]> {
+export async function verifyLogs(backup: SavedCluster, onBytes: OnBytes): Promise<string[]> {
   const problems: string[] = []
-  const read = saved.open(saved.logs)
-  for (const log of saved.logs) {
+  const read = backup.open(backup.logs)
+  for (const log of backup.logs) {
     const position = { nextOffset: 0, epoch: -1 }
     const countBefore = problems.length
     await read(log, {

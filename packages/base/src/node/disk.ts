@@ -9,29 +9,29 @@ const isWindows = (): boolean => process.platform === 'win32'
 /** On Windows only: the files that this thread has open. */
 const openFiles = new Set<NodeFile>()
 
-function retried<T>(run: () => T): T {
+function retryOnWindows<T>(run: () => T): T {
   return isWindows() ? retryTransient(run) : run()
 }
 
-function failure(error: unknown, operation: string, path: string): DiskError {
+function toDiskError(error: unknown, operation: string, path: string): DiskError {
   const code = codeOf(error)
-  const failed = new DiskError({
+  const diskError = new DiskError({
     code,
     operation,
     path,
     cause: error,
     message: messageOf(`${operation} ${path}`, code)
   })
-  failed.mayBeInUse = isWindows() && (code === 'EPERM' || code === 'EBUSY')
-  return failed
+  diskError.mayBeInUse = isWindows() && (code === 'EPERM' || code === 'EBUSY')
+  return diskError
 }
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'EUNKNOWN'
 }
 
-function messageOf(what: string, code: string, why = meaningOf(code)): string {
-  return why === null ? `${what}: ${code}` : `${what}: ${code}: ${why}`
+function messageOf(operationText: string, code: string, reason = meaningOf(code)): string {
+  return reason === null ? `${operationText}: ${code}` : `${operationText}: ${code}: ${reason}`
 }
 
 /** Explains the error codes that an operator can act on. */
@@ -47,7 +47,7 @@ function attempt<T>(operation: string, path: string, run: () => T): T {
     return run()
   } catch (error) {
     // A DiskError already has a more specific message.
-    throw error instanceof DiskError ? error : failure(error, operation, path)
+    throw error instanceof DiskError ? error : toDiskError(error, operation, path)
   }
 }
 
@@ -108,26 +108,27 @@ class NodeFile implements DiskFile {
       if (parts.length === 1) this.#writeOne(parts[0] as Uint8Array, position)
       else this.#writeMany(parts, position)
     } catch (error) {
-      throw failure(error, 'write', this.path)
+      throw toDiskError(error, 'write', this.path)
     }
   }
 
   #writeOne(part: Uint8Array, position: number): void {
-    let done = fs.writeSync(this.#fd, part, 0, part.length, position)
+    let bytesWritten = fs.writeSync(this.#fd, part, 0, part.length, position)
     // A nearly full disk does a short write first, and returns ENOSPC on the next call.
-    while (done < part.length) done += fs.writeSync(this.#fd, part, done, part.length - done, position + done)
+    while (bytesWritten < part.length)
+      bytesWritten += fs.writeSync(this.#fd, part, bytesWritten, part.length - bytesWritten, position + bytesWritten)
   }
 
   #writeMany(parts: readonly Uint8Array[], position: number): void {
     let total = 0
     for (const part of parts) total += part.length
-    let done = fs.writevSync(this.#fd, parts, position)
-    if (done === total) return
+    let bytesWritten = fs.writevSync(this.#fd, parts, position)
+    if (bytesWritten === total) return
     for (const part of parts) {
-      if (done >= part.length) done -= part.length
+      if (bytesWritten >= part.length) bytesWritten -= part.length
       else {
-        this.#writeOne(part.subarray(done), position + done)
-        done = 0
+        this.#writeOne(part.subarray(bytesWritten), position + bytesWritten)
+        bytesWritten = 0
       }
       position += part.length
     }
@@ -135,20 +136,20 @@ class NodeFile implements DiskFile {
 
   read(target: Uint8Array, position: number): number {
     try {
-      let done = fs.readSync(this.#fd, target, 0, target.length, position)
-      while (done < target.length) {
-        const more = fs.readSync(this.#fd, target, done, target.length - done, position + done)
-        if (more === 0) break
-        done += more
+      let bytesRead = fs.readSync(this.#fd, target, 0, target.length, position)
+      while (bytesRead < target.length) {
+        const count = fs.readSync(this.#fd, target, bytesRead, target.length - bytesRead, position + bytesRead)
+        if (count === 0) break
+        bytesRead += count
       }
-      return done
+      return bytesRead
     } catch (error) {
-      throw failure(error, 'read', this.path)
+      throw toDiskError(error, 'read', this.path)
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    fs.fdatasync(this.#fd, error => done(error === null ? null : failure(error, 'fdatasync', this.path)))
+    fs.fdatasync(this.#fd, error => done(error === null ? null : toDiskError(error, 'fdatasync', this.path)))
   }
 
   syncNow(): void {
@@ -199,8 +200,8 @@ function freeLater(path: string, run: () => void): void {
 /** True if Windows rejects the rename because of a file that this thread has open, so that a retry cannot succeed. */
 function isBlockedByOwnHandle(from: string, to: string): boolean {
   if (openFiles.size === 0) return false
-  const [inside, target] = [resolve(from) + sep, resolve(to)]
-  return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(inside))
+  const [sourcePrefix, target] = [resolve(from) + sep, resolve(to)]
+  return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(sourcePrefix))
 }
 
 function removeFiles(directory: string): void {
@@ -242,7 +243,7 @@ function syncDirectory(path: string): boolean {
 
 function syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
   const end = (error: unknown, operation: string): void =>
-    done(error === null || lacksDirectorySync(error) ? null : failure(error, operation, path))
+    done(error === null || lacksDirectorySync(error) ? null : toDiskError(error, operation, path))
   fs.open(path, syncFlags(), (openError, fd) => {
     if (openError !== null) return end(openError, 'open')
     fs.fsync(fd, error => {
@@ -271,7 +272,7 @@ export const nodeDisk: Disk = {
       () =>
         new NodeFile(
           path,
-          retried(() => fs.openSync(path, flags, 0o644))
+          retryOnWindows(() => fs.openSync(path, flags, 0o644))
         )
     )
   },
@@ -297,7 +298,7 @@ export const nodeDisk: Disk = {
   removeDirectory(path) {
     attempt('rmdir', path, () => {
       if (fs.existsSync(path)) removeFiles(path)
-      retried(() => fs.rmSync(path, { recursive: true, force: true }))
+      retryOnWindows(() => fs.rmSync(path, { recursive: true, force: true }))
     })
   },
   syncDirectory(path) {
@@ -316,7 +317,7 @@ export const nodeDisk: Disk = {
 
 /** libuv's codes for access denied, a sharing violation, and a directory whose files are still being deleted. */
 const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'])
-/** About one second in total, which is well below a broker's session timeout. */
+/** The retry delays. They total about one second, which is well below a broker's session timeout. */
 const DELAYS_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
 
 /**

@@ -23,10 +23,10 @@ export function lineOutput(fd: number, onLost: (lines: number) => void = () => {
 class BufferedLineOutput implements LineOutput {
   readonly #fd: number
   readonly #onLost: (lines: number) => void
-  #buffered: Buffer[] = []
+  #pendingLines: Buffer[] = []
   #bufferedBytes = 0
   #lostLines = 0
-  #isRetryPlanned = false
+  #isRetryScheduled = false
 
   constructor(fd: number, onLost: (lines: number) => void) {
     this.#fd = fd
@@ -40,15 +40,15 @@ class BufferedLineOutput implements LineOutput {
       this.#lostLines++
       return
     }
-    this.#buffered.push(line)
+    this.#pendingLines.push(line)
     this.#bufferedBytes += line.length
     this.#flush()
   }
 
   async flushed(timeoutMs: number): Promise<void> {
-    const untilMs = performance.now() + timeoutMs
+    const deadlineMs = performance.now() + timeoutMs
     this.#flush()
-    while (this.#bufferedBytes > 0 && performance.now() < untilMs) {
+    while (this.#bufferedBytes > 0 && performance.now() < deadlineMs) {
       await new Promise(resolve => setTimeout(resolve, RETRY_MS / 10))
       this.#flush()
     }
@@ -57,11 +57,11 @@ class BufferedLineOutput implements LineOutput {
   /** The rest of a partly written line stays at the front, so that lines are never interleaved. */
   #flush(): void {
     try {
-      for (let line = this.#buffered[0]; line !== undefined; line = this.#buffered[0]) {
+      for (let line = this.#pendingLines[0]; line !== undefined; line = this.#pendingLines[0]) {
         const count = fs.writeSync(this.#fd, line)
         this.#bufferedBytes -= count
-        if (count < line.length) this.#buffered[0] = line.subarray(count)
-        else this.#buffered.shift()
+        if (count < line.length) this.#pendingLines[0] = line.subarray(count)
+        else this.#pendingLines.shift()
       }
     } catch {
       this.#scheduleRetry()
@@ -74,10 +74,10 @@ class BufferedLineOutput implements LineOutput {
   }
 
   #scheduleRetry(): void {
-    if (this.#isRetryPlanned) return
-    this.#isRetryPlanned = true
+    if (this.#isRetryScheduled) return
+    this.#isRetryScheduled = true
     const retry = setTimeout(() => {
-      this.#isRetryPlanned = false
+      this.#isRetryScheduled = false
       this.#flush()
     }, RETRY_MS)
     retry.unref()

@@ -6,7 +6,7 @@ import { DiskError } from '../disk.ts'
 /** Long enough to settle a race between two starting processes. A running broker holds the lock indefinitely. */
 const LOCK_TIMEOUT_MS = 150
 /** SQLITE_BUSY, in the low byte of an extended result code. */
-const BUSY = 5
+const SQLITE_BUSY = 5
 
 /**
  * Creates and exclusively locks a file. Node has no flock, but its built-in SQLite locks files with fcntl (LockFileEx
@@ -27,7 +27,7 @@ export function lockFile(path: string): { release(): void } {
     return { release: () => database.isOpen && database.close() }
   } catch (error) {
     database.close()
-    throw isBusy(error) ? heldBy(path, kernelHolder(path)) : notLockable(path, error)
+    throw isBusy(error) ? lockHeldError(path, kernelHolder(path)) : lockFailedError(path, error)
   }
 }
 
@@ -41,7 +41,7 @@ export function lockHolder(path: string): string | null {
     return null
   } catch (error) {
     if (isBusy(error)) return kernelHolder(path)
-    throw notLockable(path, error)
+    throw lockFailedError(path, error)
   } finally {
     database.close()
   }
@@ -61,7 +61,7 @@ function createEmpty(path: string): void {
 function migrateLegacyLock(path: string): void {
   if (fs.statSync(path).size === 0) return
   const holder = legacyHolder(path)
-  if (holder !== null) throw heldBy(path, holder)
+  if (holder !== null) throw lockHeldError(path, holder)
   fs.truncateSync(path)
 }
 
@@ -76,7 +76,7 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
   try {
     return new sqlite.DatabaseSync(path, options)
   } catch (error) {
-    throw notLockable(path, error)
+    throw lockFailedError(path, error)
   }
 }
 
@@ -92,15 +92,15 @@ function withoutWarnings<T>(load: () => T): T {
 }
 
 function isBusy(error: unknown): boolean {
-  return ((error as { readonly errcode?: number }).errcode ?? 0) % 256 === BUSY
+  return ((error as { readonly errcode?: number }).errcode ?? 0) % 256 === SQLITE_BUSY
 }
 
-function heldBy(path: string, holder: string): DiskError {
+function lockHeldError(path: string, holder: string): DiskError {
   const message = `${path} is held by ${holder}: another broker uses this directory; stop it or choose another log.dirs`
   return new DiskError({ code: 'ELOCKED', operation: 'lock', path, message })
 }
 
-function notLockable(path: string, cause: unknown): DiskError {
+function lockFailedError(path: string, cause: unknown): DiskError {
   const reason = cause instanceof Error ? cause.message : String(cause)
   const message = `${path} cannot be locked: ${reason}. log.dirs must be on a writable file system with locks`
   return new DiskError({ code: 'ENOLCK', operation: 'lock', path, cause, message })
@@ -119,8 +119,8 @@ function kernelHolder(path: string): string {
 
 /** Describes the process named in a legacy lock file; null if it has exited. */
 function legacyHolder(path: string): string | null {
-  const [pid = '', started = ''] = readText(path).trim().split(' ')
-  return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === started ? `process ${pid}` : null
+  const [pid = '', startTime = ''] = readText(path).trim().split(' ')
+  return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === startTime ? `process ${pid}` : null
 }
 
 /**

@@ -6,7 +6,11 @@ import { performance } from 'node:perf_hooks'
 import { scheduler } from 'node:timers/promises'
 import type { Timer } from '../clock.ts'
 
-const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = globalThis
+const {
+  setTimeout: capturedSetTimeout,
+  clearTimeout: capturedClearTimeout,
+  setImmediate: capturedSetImmediate
+} = globalThis
 /** The scheduler's methods call Node's internal timers. node:test replaces `wait` only on the instance. */
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
@@ -16,8 +20,8 @@ function isOriginal(candidate: object & { readonly name: string }, name: string)
 }
 
 function afterByTimeout(delayMs: number, run: () => void): Timer {
-  const timer = timeout(run, delayMs)
-  return { cancel: () => clear(timer) }
+  const timer = capturedSetTimeout(run, delayMs)
+  return { cancel: () => capturedClearTimeout(timer) }
 }
 
 function afterByScheduler(delayMs: number, run: () => void): Timer {
@@ -30,11 +34,11 @@ function afterByScheduler(delayMs: number, run: () => void): Timer {
   return { cancel: () => controller.abort() }
 }
 
-export const after = isOriginal(timeout, 'setTimeout') ? afterByTimeout : afterByScheduler
+export const after = isOriginal(capturedSetTimeout, 'setTimeout') ? afterByTimeout : afterByScheduler
 
-/** As `setImmediate`. */
-export const inNextTurn: (run: () => void) => void = isOriginal(immediate, 'setImmediate')
-  ? run => void immediate(run)
+/** Like `setImmediate`, but unaffected by fake timers. */
+export const inNextTurn: (run: () => void) => void = isOriginal(capturedSetImmediate, 'setImmediate')
+  ? run => void capturedSetImmediate(run)
   : run => void nextTurn().then(run)
 
 /** Resolves in the next event loop turn, after pending I/O. */

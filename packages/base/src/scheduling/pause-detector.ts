@@ -10,19 +10,19 @@ const PAUSE_MS_MIN = 500
  */
 export class PauseDetector {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  #checkedMs: number
+  #lastTickMs: number
   #sinceMs: number
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock
-    this.#sinceMs = this.#checkedMs = clock.monotonicMs()
+    this.#sinceMs = this.#lastTickMs = clock.monotonicMs()
   }
 
   /** Called several times a second. */
   tick(): void {
     const nowMs = this.#clock.monotonicMs()
-    if (nowMs - this.#checkedMs > PAUSE_MS_MIN) this.#sinceMs = nowMs
-    this.#checkedMs = nowMs
+    if (nowMs - this.#lastTickMs > PAUSE_MS_MIN) this.#sinceMs = nowMs
+    this.#lastTickMs = nowMs
   }
 
   get sinceMs(): number {

@@ -12,7 +12,7 @@ export interface SharedResultOptions<T> {
 export class SharedResult<T> {
   readonly #options: SharedResultOptions<T>
   #inFlight: Promise<T> | null = null
-  #last: { readonly value: T; readonly atMs: number } | null = null
+  #cachedResult: { readonly value: T; readonly atMs: number } | null = null
 
   constructor(options: SharedResultOptions<T>) {
     this.#options = options
@@ -22,26 +22,27 @@ export class SharedResult<T> {
   get(): Promise<T> {
     if (this.#inFlight !== null) return this.#inFlight
     this.dropExpired()
-    if (this.#last !== null) return Promise.resolve(this.#last.value)
+    if (this.#cachedResult !== null) return Promise.resolve(this.#cachedResult.value)
     this.#inFlight = this.#compute().finally(() => (this.#inFlight = null))
     return this.#inFlight
   }
 
   /** Frees an expired result. Call periodically, because results may be large. */
   dropExpired(): void {
-    const { clock, ttlMs: youngMs } = this.#options
-    if (this.#last !== null && clock.monotonicMs() - this.#last.atMs >= youngMs) this.#last = null
+    const { clock, ttlMs } = this.#options
+    if (this.#cachedResult !== null && clock.monotonicMs() - this.#cachedResult.atMs >= ttlMs)
+      this.#cachedResult = null
   }
 
   /** Invalidates the cached result. */
   drop(): void {
-    this.#last = null
+    this.#cachedResult = null
   }
 
   async #compute(): Promise<T> {
     const { clock, compute } = this.#options
     const value = await compute()
-    this.#last = { value, atMs: clock.monotonicMs() }
+    this.#cachedResult = { value, atMs: clock.monotonicMs() }
     return value
   }
 }

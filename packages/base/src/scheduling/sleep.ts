@@ -17,10 +17,10 @@ export function backoffMs(attempt: number, maxMs: number): number {
   return Math.min(2 ** (attempt + 1), maxMs)
 }
 
-/** For loops that must leave no timer behind at shutdown. They check `isStopped` after each sleep. */
+/** A cancellable sleep, so that no timer outlives a shutdown. Callers check `isStopped` after each sleep. */
 export class Sleeper {
   readonly #clock: Pick<Clock, 'after'>
-  readonly #sleeping = new Map<() => void, Timer>()
+  readonly #timers = new Map<() => void, Timer>()
   #isStopped = false
 
   constructor(clock: Pick<Clock, 'after'>) {
@@ -35,14 +35,14 @@ export class Sleeper {
   async sleep(ms: number): Promise<void> {
     if (this.#isStopped) return
     const { promise, resolve } = Promise.withResolvers<void>()
-    this.#sleeping.set(resolve, this.#clock.after(ms, resolve))
+    this.#timers.set(resolve, this.#clock.after(ms, resolve))
     await promise
-    this.#sleeping.delete(resolve)
+    this.#timers.delete(resolve)
   }
 
   stop(): void {
     this.#isStopped = true
-    for (const [resolve, timer] of this.#sleeping) {
+    for (const [resolve, timer] of this.#timers) {
       timer.cancel()
       resolve()
     }

@@ -3,11 +3,11 @@
 import type { Clock, Timer } from '../clock.ts'
 import type { DiskWork } from '../disk.ts'
 
-/** Long enough to create a typical topic within one turn. */
+/** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
 const BUDGET_MS = 20
 /** The budget per turn for the steps between fsyncs. */
 const STEP_MS = 5
-/** Concurrent fsyncs. The other half of the thread pool stays available for producers. */
+/** The limit on concurrent fsyncs, which leaves half of the thread pool available for producers. */
 const SYNCS_MAX = 8
 
 /**
@@ -34,12 +34,12 @@ export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = B
  * promise for the next turn.
  */
 export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> | null {
-  let untilMs = clock.monotonicMs() + budgetMs
+  let deadlineMs = clock.monotonicMs() + budgetMs
   return () => {
-    if (clock.monotonicMs() < untilMs) return null
+    if (clock.monotonicMs() < deadlineMs) return null
     return new Promise(resolve => {
       clock.after(0, () => {
-        untilMs = clock.monotonicMs() + budgetMs
+        deadlineMs = clock.monotonicMs() + budgetMs
         resolve()
       })
     })
@@ -52,25 +52,25 @@ export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> 
  */
 export async function runInLockstep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
   const pause = timeSlicer(clock, STEP_MS)
-  let left: Waiting[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
-  while (left.length > 0) {
-    const waiting: Waiting[] = []
-    for (const { work, error } of left) {
+  let unfinishedWork: PendingSync[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
+  while (unfinishedWork.length > 0) {
+    const pendingSyncs: PendingSync[] = []
+    for (const { work, error } of unfinishedWork) {
       const step = error === null ? work.next() : work.throw(error)
-      if (step.done !== true) waiting.push({ work, wait: step.value, error: null })
-      const next = pause()
-      if (next !== null) await next
+      if (step.done !== true) pendingSyncs.push({ work, wait: step.value, error: null })
+      const nextTurn = pause()
+      if (nextTurn !== null) await nextTurn
     }
-    const queue = waiting.values()
-    const lane = async (): Promise<void> => {
+    const queue = pendingSyncs.values()
+    const runSyncs = async (): Promise<void> => {
       for (const each of queue) await each.wait().catch((error: unknown) => (each.error = error))
     }
-    await Promise.all(Array.from({ length: SYNCS_MAX }, lane))
-    left = waiting
+    await Promise.all(Array.from({ length: SYNCS_MAX }, runSyncs))
+    unfinishedWork = pendingSyncs
   }
 }
 
-interface Waiting {
+interface PendingSync {
   readonly work: DiskWork
   readonly wait: () => Promise<void>
   /** The error of the wait, or null. */
@@ -94,8 +94,8 @@ export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, bu
 export function slicedResultOrSync<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
   let step = work.next()
   if (step.done === true) return step.value
-  const untilMs = clock.monotonicMs() + budgetMs
-  while (clock.monotonicMs() < untilMs) {
+  const deadlineMs = clock.monotonicMs() + budgetMs
+  while (clock.monotonicMs() < deadlineMs) {
     step = work.next()
     if (step.done === true) return step.value
   }
@@ -105,8 +105,8 @@ export function slicedResultOrSync<T>(clock: Clock, work: Generator<void, T>, bu
 }
 
 function isDoneInOneTurn(clock: Clock, work: Iterator<void, void>, budgetMs: number): boolean {
-  const untilMs = clock.monotonicMs() + budgetMs
-  while (work.next().done !== true) if (clock.monotonicMs() >= untilMs) return false
+  const deadlineMs = clock.monotonicMs() + budgetMs
+  while (work.next().done !== true) if (clock.monotonicMs() >= deadlineMs) return false
   return true
 }
 
@@ -157,15 +157,15 @@ export class BackgroundTasks {
 
   #slice(): void {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
+    const deadlineMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
     for (const [key, work] of this.#queue) {
-      while (this.#step(work)) if (clock.monotonicMs() >= untilMs) return
+      while (this.#step(work)) if (clock.monotonicMs() >= deadlineMs) return
       this.#queue.delete(key)
-      if (clock.monotonicMs() >= untilMs) return
+      if (clock.monotonicMs() >= deadlineMs) return
     }
   }
 
-  /** True while there is more to do. */
+  /** Runs one step of a task. Returns true if the task has more steps. */
   #step(work: Generator<void, void>): boolean {
     try {
       return work.next().done !== true

@@ -9,7 +9,7 @@ import type { RpcName } from '../rpc/table.ts'
 export const PAGE_ROWS = 4_000
 const ROW_TEXT_LENGTH = 256
 
-/** The weight, in rows, of an entry with this much text. Ids can have 32 KiB, and commit metadata 4 KiB. */
+/** How many rows an entry with this much text counts as. Ids can have 32 KiB, and commit metadata 4 KiB. */
 export function rowsOf(textLength: number): number {
   return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
 }
@@ -72,23 +72,23 @@ export async function fromLeaders<Item extends PartitionId & { readonly group?: 
   request: (leader: number, page: readonly Item[]) => Promise<readonly (Result | null)[] | null>
 ): Promise<(Result | null)[]> {
   const results = items.map((): Result | null => null)
-  const byLeader = Map.groupBy(items.keys(), at => partitionIn(image, items[at] as Item)?.leader ?? -1)
+  const byLeader = Map.groupBy(items.keys(), index => partitionIn(image, items[index] as Item)?.leader ?? -1)
   byLeader.delete(-1)
   const collect = async ([leader, positions]: [number, number[]]): Promise<void> => {
-    for (const page of pagesOf(positions, at => rowsOf(items[at]?.group?.length ?? 0))) {
+    for (const page of pagesOf(positions, index => rowsOf(items[index]?.group?.length ?? 0))) {
       const response = await request(
         leader,
-        page.map(at => items[at] as Item)
+        page.map(index => items[index] as Item)
       )
       if (response === null) return
-      for (const [row, at] of page.entries()) results[at] = response[row] ?? null
+      for (const [row, index] of page.entries()) results[index] = response[row] ?? null
     }
   }
   await Promise.all(Array.from(byLeader, collect))
   return results
 }
 
-function* pagesOf(positions: readonly number[], rowsAt: (at: number) => number): Generator<number[]> {
+function* pagesOf(positions: readonly number[], rowsAt: (index: number) => number): Generator<number[]> {
   for (let end = 0; end < positions.length; ) {
     const start = end
     for (let rows = 0; rows < PAGE_ROWS && end < positions.length; end++) rows += rowsAt(positions[end] as number)

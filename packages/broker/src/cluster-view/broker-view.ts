@@ -73,7 +73,7 @@ export interface RecoveryView {
   readonly checkedBytes: number
 }
 
-/** A partition whose log on this broker is unusable. */
+/** A partition whose log on this broker is offline. */
 export interface OfflinePartition {
   readonly topic: string
   readonly index: number
@@ -93,8 +93,8 @@ export interface ReplicaCounts {
   /** The partitions that this broker leads. The ISR counts below cover only those. */
   readonly led: number
   /**
-   * Partitions led here whose log is unusable, plus those without a leader. The active controller counts the latter;
-   * while there is none, every broker does.
+   * Counts the partitions that this broker leads with an offline log. The active controller also counts the leaderless
+   * partitions; without an active controller, every broker counts them.
    */
   readonly offline: number
   /** Local replicas that are online but have corrupt records. */
@@ -139,7 +139,7 @@ export type TransactionView = Pick<
 export interface CoordinatorView {
   readonly shards: number
   readonly loading: number
-  /** Shards whose log is unreadable, so that their groups are unavailable. */
+  /** The number of partitions whose log is unreadable, so that their groups are unavailable. */
   readonly failed: number
 }
 
@@ -186,7 +186,7 @@ export interface BrokerView extends BrokerFacts {
   leaderLog(id: PartitionId): LogView | null
   /** The partitions of the two internal topics that the coordinators here have loaded. */
   loadedShards(): { readonly groups: readonly number[]; readonly transactions: readonly number[] }
-  /** Whether the shard that the group belongs to is loaded here. The group need not exist. */
+  /** Whether this broker has loaded the group's __consumer_offsets partition. The group need not exist. */
   coordinatesGroup(groupId: string): boolean
   /** The consumer groups that are coordinated here and loaded. */
   groups(): Promise<readonly GroupLagView[]>

@@ -47,7 +47,9 @@ export interface ClusterTransactions {
 export interface ClusterView {
   /** Sorted by id; the lag is at most a few seconds old. */
   groups(): Promise<Gathered<readonly GroupLagView[]>>
-  /** Null with missing brokers: the coordinator is unavailable. Null without: there is no such group. */
+  /**
+   * A null value means that the group does not exist or, with `missingBrokers`, that its coordinator is unavailable.
+   */
   group(groupId: string): Promise<Gathered<GroupView | null>>
   /** Like `group`, but without the lag, which is expensive to compute. */
   groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>>
@@ -79,24 +81,26 @@ export type RemoteStatusView = Pick<BrokerView, 'cluster' | 'partitionHealth' | 
 
 const NO_CUT = { lastCutMs: null, ageMs: null, isOverdue: false } as const
 
-/** Null: the feature is off. The metadata keeps a store's id after the URL has been removed from all brokers. */
+/** Null if remote storage is off. The metadata keeps a store's id even after all brokers have dropped its URL. */
 export function remoteStatusOf(view: RemoteStatusView, reports: readonly BrokerReport[]): RemoteStatus | null {
-  const remote = view.remote()
-  const { controllerId, brokers: registered } = view.cluster()
+  const remoteView = view.remote()
+  const { controllerId, brokers: registeredBrokers } = view.cluster()
   const brokers = reports.map(({ id, remote: report }) => ({ id, ...(report ?? { ...UNCONFIGURED, uploadLag: null }) }))
-  const configured = brokers.filter(({ url }) => url !== null)
-  const size = remote?.size() ?? totalSize([])
-  const isLiveMissing = registered.some(({ id, isFenced }) => !isFenced && !reports.some(each => each.id === id))
-  if (configured.length === 0 && size.segments === 0 && (remote === null || !isLiveMissing)) return null
+  const brokersWithUrl = brokers.filter(({ url }) => url !== null)
+  const size = remoteView?.size() ?? totalSize([])
+  const isLiveBrokerMissing = registeredBrokers.some(
+    ({ id, isFenced }) => !isFenced && !reports.some(each => each.id === id)
+  )
+  if (brokersWithUrl.length === 0 && size.segments === 0 && (remoteView === null || !isLiveBrokerMissing)) return null
   const { url = null, backupIntervalMs = null } =
-    configured.find(({ id }) => id === controllerId) ?? configured[0] ?? {}
-  const isLagKnown = !isLiveMissing && view.partitionHealth().offline === 0
+    brokersWithUrl.find(({ id }) => id === controllerId) ?? brokersWithUrl[0] ?? {}
+  const isLagKnown = !isLiveBrokerMissing && view.partitionHealth().offline === 0
   const startedWallMs = Math.min(...reports.map(report => report.startedWallMs))
   return {
     url,
     ...size,
     brokers,
     uploadLag: isLagKnown ? totalLag(brokers.map(({ uploadLag }) => uploadLag)) : null,
-    backup: remote?.backup(backupIntervalMs, startedWallMs) ?? { ...NO_CUT, intervalMs: backupIntervalMs }
+    backup: remoteView?.backup(backupIntervalMs, startedWallMs) ?? { ...NO_CUT, intervalMs: backupIntervalMs }
   }
 }

@@ -20,7 +20,7 @@ import type { BrokerReport, CoordinatorPage, ViewServices } from './view-service
 
 /** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
 const TIMEOUT_MS = 4_500
-/** Earlier events are not worth a long wait for a broker that has nothing else to contribute. */
+/** The timeout for fetching a group's events from its former coordinators. It is short because they are optional. */
 const EVENTS_TIMEOUT_MS = 500
 const SLICE_MS = 5
 
@@ -59,10 +59,10 @@ export class GatheringView implements ClusterView {
     return { value: { ...result.value, events: await this.#timeline(groupId, result.value.events) }, missingBrokers }
   }
 
-  /** Each broker keeps the events of its own time as the group's coordinator. */
-  async #timeline(groupId: string, current: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
+  /** Merges the group's events from all brokers, because each has only the events that it recorded as coordinator. */
+  async #timeline(groupId: string, currentEvents: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
     const { value } = await this.#fromBrokers(id => this.#formerCoordinators.call(id, 'listGroupEvents', groupId))
-    const byId = new Map([...value.flat(), ...current].map(event => [event.id, event]))
+    const byId = new Map([...value.flat(), ...currentEvents].map(event => [event.id, event]))
     return [...byId.values()].sort((a, b) => a.id - b.id).slice(-TIMELINE_LIMITS.eventsPerGroup)
   }
 
@@ -74,7 +74,7 @@ export class GatheringView implements ClusterView {
     if (!this.#options.hasShareGroups()) return { value: [], missingBrokers: [] }
     const { value, missingBrokers } = await this.#fromCoordinators(
       OFFSETS_TOPIC,
-      (id, after) => this.#brokers.call(id, 'listQueues', after),
+      (id, cursor) => this.#brokers.call(id, 'listQueues', cursor),
       ({ groupId }) => groupId
     )
     return { value, missingBrokers: union(missingBrokers, this.#unmeasuredLeaders(value)) }
@@ -103,29 +103,29 @@ export class GatheringView implements ClusterView {
     const logs = await fromLeaders(lookup, ids, (leader, page) =>
       this.#brokers.call(leader, 'describeLeaderLogs', page)
     )
-    let next = 0
+    let logIndex = 0
     const withLogs = (topic: TopicView): ClusterTopic => ({
       ...topic,
-      partitions: topic.partitions.map(partition => ({ ...partition, log: logs[next++] ?? null }))
+      partitions: topic.partitions.map(partition => ({ ...partition, log: logs[logIndex++] ?? null }))
     })
-    const unknown = ids.filter((_, at) => logs[at] === null)
-    return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unknown) }
+    const unreportedPartitions = ids.filter((_, at) => logs[at] === null)
+    return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unreportedPartitions) }
   }
 
   async transactions(): Promise<Gathered<ClusterTransactions>> {
-    const [all, hanging] = await Promise.all([
+    const [coordinatorResult, hangingResult] = await Promise.all([
       this.#fromCoordinators(
         TRANSACTIONS_TOPIC,
-        (id, after) => this.#brokers.call(id, 'listTransactions', after),
+        (id, cursor) => this.#brokers.call(id, 'listTransactions', cursor),
         ({ transactionalId }) => transactionalId
       ),
       this.#fromBrokers(id => this.#brokers.call(id, 'listHangingTransactions'))
     ])
-    // A fenced broker leads nothing, so it hides no hanging transaction that a consumer could meet.
-    const unresponsive = hanging.missingBrokers.filter(id => this.#liveBrokers().includes(id))
+    // A fenced broker leads no partitions, so its hanging transactions cannot block a consumer.
+    const unresponsiveIds = hangingResult.missingBrokers.filter(id => this.#liveBrokers().includes(id))
     return {
-      value: { all: all.value, hanging: hanging.value.flat() },
-      missingBrokers: union(all.missingBrokers, unresponsive)
+      value: { all: coordinatorResult.value, hanging: hangingResult.value.flat() },
+      missingBrokers: union(coordinatorResult.missingBrokers, unresponsiveIds)
     }
   }
 
@@ -141,22 +141,24 @@ export class GatheringView implements ClusterView {
   async #gatherGroups(): Promise<Gathered<readonly GroupLagView[]>> {
     const { value, missingBrokers } = await this.#fromCoordinators(
       OFFSETS_TOPIC,
-      (id, after) => this.#brokers.call(id, 'listGroupLags', after),
+      (id, cursor) => this.#brokers.call(id, 'listGroupLags', cursor),
       ({ group }) => group.groupId
     )
     return { value, missingBrokers: union(missingBrokers, this.#missingLeaders(value)) }
   }
 
   #missingLeaders(groups: readonly GroupLagView[]): number[] {
-    const unknown = groups.flatMap(({ lag, partitions }) =>
+    const unreportedPartitions = groups.flatMap(({ lag, partitions }) =>
       lag === null ? partitions.filter(each => each.lag === null) : []
     )
-    return ownersOf(this.#lookup(), unknown)
+    return ownersOf(this.#lookup(), unreportedPartitions)
   }
 
   #unmeasuredLeaders(queues: readonly QueueView[]): number[] {
-    const unknown = queues.flatMap(({ partitions }) => partitions.filter(({ measure }) => measure === null))
-    return ownersOf(this.#lookup(), unknown)
+    const unreportedPartitions = queues.flatMap(({ partitions }) =>
+      partitions.filter(({ measure }) => measure === null)
+    )
+    return ownersOf(this.#lookup(), unreportedPartitions)
   }
 
   async #fromCoordinator<T>(
@@ -173,38 +175,38 @@ export class GatheringView implements ClusterView {
     return { value: response?.found ?? null, missingBrokers }
   }
 
-  /** Takes each item from the leader of its shard only: a deposed coordinator may still report it. */
+  /** Accepts an item only from its current coordinator, because a former coordinator may still report it. */
   async #fromCoordinators<Item>(
     topic: string,
-    request: (brokerId: number, after: string | null) => Promise<CoordinatorPage<Item> | null>,
+    request: (brokerId: number, cursor: string | null) => Promise<CoordinatorPage<Item> | null>,
     idOf: (item: Item) => string
   ): Promise<Gathered<Item[]>> {
     const lookup = this.#lookup()
     const leaders = (lookup.topicByName(topic)?.partitions ?? []).map(({ leader }) => leader)
-    const missing = new Set(Array.from(leaders.keys()).filter(shard => leaders[shard] === -1))
+    const missingShards = new Set(Array.from(leaders.keys()).filter(shard => leaders[shard] === -1))
     const items: Item[] = []
     const collect = async (brokerId: number): Promise<void> => {
-      let after: string | null = null
+      let cursor: string | null = null
       do {
-        const page: CoordinatorPage<Item> | null = await request(brokerId, after)
-        const loaded = new Set(page?.shards)
+        const page: CoordinatorPage<Item> | null = await request(brokerId, cursor)
+        const loadedShards = new Set(page?.shards)
         for (const [shard, leader] of leaders.entries())
-          if (leader === brokerId && !loaded.has(shard)) missing.add(shard)
+          if (leader === brokerId && !loadedShards.has(shard)) missingShards.add(shard)
         for (const item of page?.items ?? []) {
           if (leaders[partitionFor(idOf(item), leaders.length)] === brokerId) items.push(item)
         }
-        after = page?.nextAfter ?? null
-      } while (after !== null)
+        cursor = page?.nextAfter ?? null
+      } while (cursor !== null)
     }
     await Promise.all([...new Set(leaders)].filter(id => id >= 0).map(collect))
-    const shards = Array.from(missing, partition => ({ topic, partition }))
+    const shards = Array.from(missingShards, partition => ({ topic, partition }))
     return { value: items.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)), missingBrokers: ownersOf(lookup, shards) }
   }
 
   async #fromBrokers<T>(request: (brokerId: number) => Promise<T | null>): Promise<Gathered<T[]>> {
     const ids = union(this.#options.view.cluster().brokers.map(({ id }) => id))
-    const live = this.#liveBrokers()
-    const responses = await Promise.all(ids.map(async id => (live.includes(id) ? request(id) : null)))
+    const liveIds = this.#liveBrokers()
+    const responses = await Promise.all(ids.map(async id => (liveIds.includes(id) ? request(id) : null)))
     return {
       value: responses.filter(response => response !== null),
       missingBrokers: ids.filter((_, at) => responses[at] === null)
@@ -218,11 +220,11 @@ export class GatheringView implements ClusterView {
 
   /** Caches topic lookups, so that one request sees consistent metadata. */
   #lookup(): TopicLookup {
-    const known = new Map<string, TopicView | null>()
+    const topicCache = new Map<string, TopicView | null>()
     return {
       topicByName: name => {
-        if (!known.has(name)) known.set(name, this.#options.view.topic(name))
-        return known.get(name) ?? undefined
+        if (!topicCache.has(name)) topicCache.set(name, this.#options.view.topic(name))
+        return topicCache.get(name) ?? undefined
       }
     }
   }

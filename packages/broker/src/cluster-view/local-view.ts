@@ -135,16 +135,16 @@ export class LocalView implements BrokerView {
   }
 
   /** The subsystems, or null while this broker may be fenced: its groups and logs would be stale, and lag too low. */
-  get #authoritative(): LocalParts | null {
+  get #partsIfUnfenced(): LocalParts | null {
     return this.#parts?.peers.mayBeFenced() ? null : this.#parts
   }
 
   groups(): Promise<readonly GroupLagView[]> {
-    return this.#authoritative?.lag.groups.all() ?? Promise.resolve([])
+    return this.#partsIfUnfenced?.lag.groups.all() ?? Promise.resolve([])
   }
 
   async group(groupId: string): Promise<GroupView | null> {
-    const lag = (await this.#authoritative?.lag.groups.one(groupId)) ?? null
+    const lag = (await this.#partsIfUnfenced?.lag.groups.one(groupId)) ?? null
     const details = await this.groupDetails(groupId)
     return lag && details && { ...details, lag }
   }
@@ -160,19 +160,19 @@ export class LocalView implements BrokerView {
   }
 
   queues(): Promise<readonly QueueView[]> {
-    return this.#authoritative?.queues.all() ?? Promise.resolve([])
+    return this.#partsIfUnfenced?.queues.all() ?? Promise.resolve([])
   }
 
   queue(groupId: string): Promise<QueueDetails | null> {
-    return this.#authoritative?.queues.one(groupId) ?? Promise.resolve(null)
+    return this.#partsIfUnfenced?.queues.one(groupId) ?? Promise.resolve(null)
   }
 
   coordinatesGroup(groupId: string): boolean {
-    return (this.#authoritative?.coordinators.groups.runtime.shardOf(groupId) ?? null) !== null
+    return (this.#partsIfUnfenced?.coordinators.groups.runtime.shardOf(groupId) ?? null) !== null
   }
 
   loadedShards(): ReturnType<BrokerView['loadedShards']> {
-    const { groups, transactions } = this.#authoritative?.coordinators ?? {}
+    const { groups, transactions } = this.#partsIfUnfenced?.coordinators ?? {}
     return {
       groups: groups?.runtime.activePartitions() ?? [],
       transactions: transactions?.runtime.activePartitions() ?? []
@@ -180,7 +180,7 @@ export class LocalView implements BrokerView {
   }
 
   leaderLog({ topic, partition }: PartitionId): LogView | null {
-    const leader = this.#authoritative?.partitions.leader(topic, partition)
+    const leader = this.#partsIfUnfenced?.partitions.leader(topic, partition)
     return typeof leader === 'object' ? this.#logView(leader.replica, true) : null
   }
 
@@ -249,7 +249,7 @@ export class LocalView implements BrokerView {
   logDirectories(): readonly LogDirectoryView[] {
     if (this.#parts === null) return []
     const { directories, failedDirectories, newPaths, partitions, quorum, diskWatch } = this.#parts
-    const opened = directories.map(directory => {
+    const onlineViews = directories.map(directory => {
       const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
       let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
       for (const { log } of partitions.in(directory)) usedBytes += log.sizeBytes + log.indexFiles.indexFileBytes
@@ -259,10 +259,10 @@ export class LocalView implements BrokerView {
       const state = { refusal: rejection ?? failing, warning, isStalled }
       return { path, isNew: newPaths.has(path), usedBytes, space, error, ...state }
     })
-    const failed = failedDirectories.map(({ path, error }) => {
+    const offlineViews = failedDirectories.map(({ path, error }) => {
       return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }
     })
-    return [...opened, ...failed]
+    return [...onlineViews, ...offlineViews]
   }
 
   async measureFiles(): Promise<void> {
@@ -341,7 +341,7 @@ export class LocalView implements BrokerView {
     return remoteViewOf({
       image: controller.image,
       source: remote?.source ?? null,
-      ledReplicas: () => this.#authoritative && Array.from(partitions.leaderships(), ({ replica }) => replica),
+      ledReplicas: () => this.#partsIfUnfenced && Array.from(partitions.leaderships(), ({ replica }) => replica),
       wallMs: () => this.#options.clock.wallMs()
     })
   }
@@ -359,8 +359,8 @@ export class LocalView implements BrokerView {
 
   /** statfs can block while the device hangs, so a stalled directory reports its last result. */
   #spaceOf(path: string, isStalled: boolean): SpaceResult {
-    const known = this.#spaces.get(path)
-    if (isStalled && known !== undefined) return known
+    const cachedResult = this.#spaces.get(path)
+    if (isStalled && cachedResult !== undefined) return cachedResult
     const result = spaceOf(this.#options.disk, path)
     this.#spaces.set(path, result)
     return result
@@ -393,8 +393,9 @@ function logViewOf({ log, clientLogStart, highWatermark, lastStableOffset, lastA
 
 function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {
   const { role, leader } = quorum.status
-  const exited = quorum.members.filter(({ id }) => peers.network?.lastContactOf(id) === 'gone')
-  const exitedWithoutController = leader === null ? new Set(exited.map(({ id }) => Number.parseInt(id, 10))) : null
+  const exitedMembers = quorum.members.filter(({ id }) => peers.network?.lastContactOf(id) === 'gone')
+  const exitedWithoutController =
+    leader === null ? new Set(exitedMembers.map(({ id }) => Number.parseInt(id, 10))) : null
   return { nodeId, isController: role === 'leader', exitedWithoutController }
 }
 
@@ -427,17 +428,17 @@ function* measureSteps(parts: LocalParts): Generator<void, void> {
   const { directories, quorum, diskWatch } = parts
   for (const directory of directories) {
     const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
-    const all: IndexFiles[] = metadata === null ? [] : [metadata.indexFiles]
-    for (const { log } of parts.partitions.in(directory)) all.push(log.indexFiles)
-    for (const files of all) {
+    const indexFileSets: IndexFiles[] = metadata === null ? [] : [metadata.indexFiles]
+    for (const { log } of parts.partitions.in(directory)) indexFileSets.push(log.indexFiles)
+    for (const files of indexFileSets) {
       if (diskWatch.stateOf(directory).isStalled) break
-      yield* measured(files)
+      yield* measureIgnoringErrors(files)
     }
   }
 }
 
 /** A file that cannot be measured keeps its previous size. */
-function* measured(files: IndexFiles): Generator<void, void> {
+function* measureIgnoringErrors(files: IndexFiles): Generator<void, void> {
   try {
     yield* files.measureIndexFiles()
   } catch (error) {

@@ -4,7 +4,7 @@ import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Replica } from '../replica/replica.ts'
 import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
 
-/** A cut is overdue after two intervals and this much time. The alert BackupStale uses the same limit. */
+/** A backup is overdue after two intervals plus this grace period. The alert BackupStale uses the same limit. */
 const CUT_GRACE_MS = 60_000
 
 /** The data that is due for upload and not committed, and how long the oldest of it has been due. */
@@ -67,7 +67,7 @@ export interface RemoteView {
   size(): RemoteSize
   /** The tiered partitions that this broker leads. Null while it may be fenced. */
   ledLogs(): readonly (RemoteLogView & { readonly topic: string })[] | null
-  /** A cluster without a cut is overdue only when `startedWallMs` is long enough ago. */
+  /** The state of the continuous backup. Without a restore point, its overdue time counts from `startedWallMs`. */
   backup(intervalMs: number | null, startedWallMs: number): BackupView
 }
 

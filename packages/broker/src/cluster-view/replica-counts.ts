@@ -14,7 +14,7 @@ export interface Observer {
   readonly exitedWithoutController?: ReadonlySet<number> | null
 }
 
-/** The share of broker `nodeId` in the cluster's counts. */
+/** This broker's contribution to the cluster-wide partition counts. */
 export function countReplicas(
   topics: Iterable<TopicImage>,
   partitions: ReplicaManager,
@@ -37,17 +37,17 @@ export function countReplicas(
   for (const topic of topics) {
     for (const state of topic.partitions) {
       const { index, leader, replicas, isr } = state
-      const isLed = leader === nodeId
-      if ((isLed || countsOthers) && isOffline(topic, state)) counts.offline++
+      const isLeader = leader === nodeId
+      if ((isLeader || countsOthers) && isOffline(topic, state)) counts.offline++
       if (replicas[0] === nodeId) {
         counts.preferred++
-        if (isLed) counts.preferredLed++
+        if (isLeader) counts.preferredLed++
       }
-      if (leader >= 0 && !isLed && replicas.includes(nodeId) && !isr.includes(nodeId)) counts.behind++
+      if (leader >= 0 && !isLeader && replicas.includes(nodeId) && !isr.includes(nodeId)) counts.behind++
       if (leader >= 0 && isr.length < replicas.length) {
         for (const id of replicas) if (!isr.includes(id) && !state.adding?.includes(id)) counts.laggingBrokers.add(id)
       }
-      if (!isLed) continue
+      if (!isLeader) continue
       const partition = partitions.find(topic.name, index)
       if (partition !== undefined) counts.led++
       if (isr.length < replicas.length) counts.underReplicated++
@@ -86,9 +86,9 @@ function offlineTest(
   partitions: ReplicaManager,
   { nodeId, exitedWithoutController }: Observer
 ): (topic: TopicImage, partition: PartitionImage) => boolean {
-  const unusable = new Set([...partitions.offline()].map(({ topic, index }) => `${topic}-${index}`))
+  const offlineLogs = new Set([...partitions.offline()].map(({ topic, index }) => `${topic}-${index}`))
   return ({ name }, { index, leader }) =>
     leader === nodeId
-      ? unusable.has(`${name}-${index}`)
+      ? offlineLogs.has(`${name}-${index}`)
       : leader === -1 || exitedWithoutController?.has(leader) === true
 }

@@ -40,21 +40,21 @@ export interface BrokerReport extends BrokerReportFacts {
 }
 
 /** The response of a coordinator that has loaded the group's shard. */
-interface Found<T> {
+interface GroupLookup<T> {
   /** Null: there is no such group. */
   readonly found: T | null
 }
 
 /** A response is null while the broker is starting or stopping, or does not own what was requested. */
 export interface ViewServices {
-  listGroupLags(after: string | null): Promise<CoordinatorPage<GroupLagView> | null>
-  describeGroupLag(groupId: string): Promise<Found<GroupView> | null>
-  describeGroupMembers(groupId: string): Promise<Found<GroupDetails> | null>
+  listGroupLags(cursor: string | null): Promise<CoordinatorPage<GroupLagView> | null>
+  describeGroupLag(groupId: string): Promise<GroupLookup<GroupView> | null>
+  describeGroupMembers(groupId: string): Promise<GroupLookup<GroupDetails> | null>
   /** The events that this broker recorded while it coordinated the group. */
   listGroupEvents(groupId: string): Promise<readonly TimelineEvent[] | null>
-  listQueues(after: string | null): Promise<CoordinatorPage<QueueView> | null>
-  describeQueue(groupId: string): Promise<Found<QueueDetails> | null>
-  listTransactions(after: string | null): Promise<CoordinatorPage<TransactionView> | null>
+  listQueues(cursor: string | null): Promise<CoordinatorPage<QueueView> | null>
+  describeQueue(groupId: string): Promise<GroupLookup<QueueDetails> | null>
+  listTransactions(cursor: string | null): Promise<CoordinatorPage<TransactionView> | null>
   listHangingTransactions(): Promise<readonly HangingTransaction[] | null>
   describeLeaderLogs(partitions: readonly PartitionId[]): Promise<readonly (LogView | null)[] | null>
   describeBroker(withChecks: boolean): Promise<BrokerReport | null>
@@ -78,24 +78,24 @@ export function viewServices(options: ViewServicesOptions): ViewServices {
       return view.coordinatesGroup(groupId) ? { found } : null
     })
   return {
-    listGroupLags: whileRunning(async (after: string | null) => {
+    listGroupLags: whileRunning(async (cursor: string | null) => {
       const groups = await view.groups()
-      const page = pageOf(groups, after, each => [each.group.groupId, rowsOfGroup(each)])
+      const page = pageOf(groups, cursor, each => [each.group.groupId, rowsOfGroup(each)])
       return { ...page, shards: view.loadedShards().groups }
     }),
     describeGroupLag: ifCoordinator(groupId => view.group(groupId)),
     describeGroupMembers: ifCoordinator(groupId => view.groupDetails(groupId)),
     listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
-    listQueues: whileRunning(async (after: string | null) => {
-      const page = pageOf(await view.queues(), after, ({ groupId: id, partitions }) => [
+    listQueues: whileRunning(async (cursor: string | null) => {
+      const page = pageOf(await view.queues(), cursor, ({ groupId: id, partitions }) => [
         id,
         rowsOf(id.length) + partitions.length
       ])
       return { ...page, shards: view.loadedShards().groups }
     }),
     describeQueue: ifCoordinator(groupId => view.queue(groupId)),
-    listTransactions: whileRunning((after: string | null) => {
-      const page = pageOf([...view.transactions()], after, ({ transactionalId: id, partitions }) => [
+    listTransactions: whileRunning((cursor: string | null) => {
+      const page = pageOf([...view.transactions()], cursor, ({ transactionalId: id, partitions }) => [
         id,
         rowsOf(id.length) + partitions.size
       ])
@@ -115,20 +115,20 @@ function rowsOfGroup({ group: { groupId }, partitions }: GroupLagView): number {
 }
 
 function pageOf<Item>(
-  all: readonly Item[],
-  after: string | null,
+  items: readonly Item[],
+  cursor: string | null,
   describe: (item: Item) => [id: string, rows: number]
 ): Omit<CoordinatorPage<Item>, 'shards'> {
-  const left = all
+  const remainingItems = items
     .map(item => ({ item, key: describe(item) }))
-    .filter(({ key: [id] }) => after === null || id > after)
+    .filter(({ key: [id] }) => cursor === null || id > cursor)
     .sort((a, b) => (a.key[0] < b.key[0] ? -1 : 1))
   let rows = 0
-  const last = left.findIndex(({ key }) => (rows += key[1]) >= PAGE_ROWS)
-  const page = last < 0 ? left : left.slice(0, last + 1)
+  const lastIndex = remainingItems.findIndex(({ key }) => (rows += key[1]) >= PAGE_ROWS)
+  const page = lastIndex < 0 ? remainingItems : remainingItems.slice(0, lastIndex + 1)
   return {
     items: page.map(({ item }) => item),
-    nextAfter: page.length < left.length ? (left[last]?.key[0] ?? null) : null
+    nextAfter: page.length < remainingItems.length ? (remainingItems[lastIndex]?.key[0] ?? null) : null
   }
 }
 

@@ -6,7 +6,7 @@ import type { IsrChange } from '../controller/cluster-commands.ts'
 /** A response that takes longer may be lost, so the next batch does not wait for it. */
 const RESPONSE_TIMEOUT_MS = 500
 
-type Send = (requested: readonly IsrChange[]) => Promise<readonly ErrorName[]>
+type Send = (changes: readonly IsrChange[]) => Promise<readonly ErrorName[]>
 
 interface PendingChange {
   readonly change: IsrChange
@@ -21,7 +21,7 @@ interface PendingChange {
 export class AlterPartitionBatcher {
   readonly #clock: Pick<Clock, 'after'>
   readonly #request: Send
-  #waiting: PendingChange[] = []
+  #pendingChanges: PendingChange[] = []
   /** Set until the last request has a response or has timed out. */
   #timeout: Timer | null = null
 
@@ -34,7 +34,7 @@ export class AlterPartitionBatcher {
   submit(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
       const enqueue = (): void => {
-        this.#waiting.push({ change, resolve, reject })
+        this.#pendingChanges.push({ change, resolve, reject })
         if (this.#timeout === null) this.#send()
       }
       const delayMs = delayMsAt('an ISR proposal is delayed')
@@ -46,10 +46,10 @@ export class AlterPartitionBatcher {
   }
 
   #send(): void {
-    const batch = this.#waiting
+    const batch = this.#pendingChanges
     this.#timeout = null
     if (batch.length === 0) return
-    this.#waiting = []
+    this.#pendingChanges = []
     const timeout = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
     this.#timeout = timeout
     const sendNext = (): void => {

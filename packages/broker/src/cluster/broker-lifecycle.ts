@@ -39,15 +39,15 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Resolves when the quorum has added this broker, through one of `configured` or a member that dials this broker.
+   * Resolves when the quorum has added this broker, through a configured seed or a member that connects to this broker.
    * Without either, it resolves when a leader has sent the log. Also resolves at shutdown.
    */
-  async join(configured: readonly string[]): Promise<void> {
+  async join(configuredSeeds: readonly string[]): Promise<void> {
     const { network, quorum } = this.#options
     let rejectedMs = 0
-    for (let at = 0; !this.#sleeper.isStopped; at++) {
-      const seeds = [...configured, ...network.callers]
-      const seed = seeds[at % seeds.length]
+    for (let attempt = 0; !this.#sleeper.isStopped; attempt++) {
+      const seeds = [...configuredSeeds, ...network.callers]
+      const seed = seeds[attempt % seeds.length]
       if (seed === undefined) {
         if (quorum.status.voters.length > 0) return
         await this.#sleeper.sleep(RETRY_BACKOFF_MS)
@@ -57,7 +57,7 @@ export class BrokerLifecycle {
         const { id, isNew } = await network.handshake(seed)
         if (!isNew && !this.#sleeper.isStopped) {
           network.follow([{ id, address: seed }])
-          await (at === 0 ? this.#untilConnected(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
+          await (attempt === 0 ? this.#untilConnected(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
           await this.#sendJoin(id, JOIN_TIMEOUT_MS)
           this.#seed = id
           return
@@ -123,15 +123,15 @@ export class BrokerLifecycle {
   }
 
   /**
-   * For a broker that cannot apply metadata: it would not notice that it has been elected as a leader. It is unfenced
-   * again as soon as it applies this change.
+   * Fences this broker when it cannot apply metadata, because it would not notice being elected as a leader. The broker
+   * is unfenced again as soon as it applies this change.
    */
   fence(): void {
     const { nodeId, store, routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
     // A starting broker may not know the registration of its previous process, which its connections keep alive.
     const registration = this.#isRegistered && { brokerEpoch }
-    // Without a controller, there are no elections either.
+    // A failure is harmless: without an active controller, this broker cannot be elected as a leader.
     routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
   }
 
@@ -142,15 +142,15 @@ export class BrokerLifecycle {
   /** A request and its response use different connections, so both must be open. Waits for one backoff at most. */
   async #untilConnected(id: PeerId): Promise<void> {
     const { clock, network } = this.#options
-    const untilMs = clock.monotonicMs() + RETRY_BACKOFF_MS
-    const isLinked = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
+    const deadlineMs = clock.monotonicMs() + RETRY_BACKOFF_MS
+    const isConnected = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
     do await sleep(clock, LINK_POLL_MS)
-    while (!isLinked() && clock.monotonicMs() < untilMs)
+    while (!isConnected() && clock.monotonicMs() < deadlineMs)
   }
 
-  #sendJoin(to: PeerId, timeoutMs: number): Promise<unknown> {
+  #sendJoin(peerId: PeerId, timeoutMs: number): Promise<unknown> {
     const { network, memberId } = this.#options
-    return sendRpc(network.calls, to, { name: 'join', args: [memberId, network.address] }, timeoutMs)
+    return sendRpc(network.calls, peerId, { name: 'join', args: [memberId, network.address] }, timeoutMs)
   }
 
   async #unfence(): Promise<void> {

@@ -29,7 +29,7 @@ export interface ClusterBootstrapOptions {
   /** The configured node id, or null to let the cluster assign one. */
   readonly nodeId: number | null
   /** Called with the reason for a long wait, and again whenever the reason changes. */
-  readonly onWaiting: (what: string) => void
+  readonly onWaiting: (reason: string) => void
   /** Called before each attempt. Aborts the bootstrap by throwing. */
   readonly checkCancelled: () => void
 }
@@ -85,17 +85,17 @@ class ClusterBootstrap {
   readonly #options: ClusterBootstrapOptions
   /** This process's temporary handshake id. */
   readonly #id: string
-  readonly #beganMs: number
+  readonly #startMs: number
   /** Since when the cluster has rejected this broker. */
   #rejectedSinceMs: number | null = null
   /** The last reason for waiting that was logged. */
-  #logged: string | null = null
+  #loggedReason: string | null = null
   #vote: string | null = null
 
   constructor(options: ClusterBootstrapOptions, id: string) {
     this.#options = options
     this.#id = id
-    this.#beganMs = options.clock.monotonicMs()
+    this.#startMs = options.clock.monotonicMs()
   }
 
   get ballot(): string {
@@ -106,12 +106,12 @@ class ClusterBootstrap {
     const { clock, checkCancelled } = this.#options
     for (let attempt = 0; ; attempt++) {
       checkCancelled()
-      const next = await this.#attempt()
-      if ('clusterId' in next) return next
-      if ('problem' in next) this.#throwIfPersistent(next.problem)
+      const result = await this.#attempt()
+      if ('clusterId' in result) return result
+      if ('problem' in result) this.#throwIfPersistent(result.problem)
       else {
         this.#rejectedSinceMs = null
-        this.#wait(next.obstacle)
+        this.#logWaitReason(result.obstacle)
       }
       await sleep(clock, backoffMs(attempt, RETRY_MS_MAX))
     }
@@ -119,22 +119,22 @@ class ClusterBootstrap {
 
   async #attempt(): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
-    const unmapped = await this.#mappingProblem()
-    if (unmapped !== null) return unmapped
-    const direct = await this.#handshakeSeeds()
-    const [member, ...others] = membersIn(direct)
+    const mappingError = await this.#mappingProblem()
+    if (mappingError !== null) return mappingError
+    const seedResponses = await this.#handshakeSeeds()
+    const [member, ...otherMembers] = membersIn(seedResponses)
     if (member !== undefined) {
-      const foreign = others.find(({ cluster }) => cluster !== member.cluster)
-      if (foreign === undefined) return this.#admission(member)
-      const which = `${member.address} belongs to ${member.cluster}, and ${foreign.address} to ${foreign.cluster}`
-      throw new Error(`${seedSetting} names brokers of two clusters: ${which}; name those of one`)
+      const foreignMember = otherMembers.find(({ cluster }) => cluster !== member.cluster)
+      if (foreignMember === undefined) return this.#admission(member)
+      const detail = `${member.address} belongs to ${member.cluster}, and ${foreignMember.address} to ${foreignMember.cluster}`
+      throw new Error(`${seedSetting} names brokers of two clusters: ${detail}; name those of one`)
     }
-    const responses = [...direct.values()]
+    const responses = [...seedResponses.values()]
     if (responses.every(isOtherProtocol)) {
-      const port = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
-      return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${port}` }
+      const portHint = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
+      return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${portHint}` }
     }
-    const survey = await surveyAll(direct, address => this.#request(address))
+    const survey = await surveyAll(seedResponses, address => this.#request(address))
     const { vote, obstacle } = tally(survey, { id: this.#id, seeds })
     this.#vote = vote
     if (obstacle !== null) return { obstacle }
@@ -154,19 +154,19 @@ class ClusterBootstrap {
   async #handshakeSeeds(): Promise<Survey> {
     const { seeds, clock } = this.#options
     const responses = new Map<string, HandshakeResponse | Error>()
-    const enough = Promise.withResolvers<void>()
+    const graceTimeout = Promise.withResolvers<void>()
     const timers: Timer[] = []
     const requests = seeds.map(async seed => {
       const response = await this.#request(seed).catch((error: Error) => error)
       responses.set(seed, response)
-      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, enough.resolve))
+      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, graceTimeout.resolve))
     })
-    await Promise.race([Promise.all(requests), enough.promise])
+    await Promise.race([Promise.all(requests), graceTimeout.promise])
     for (const timer of timers) timer.cancel()
     return new Map([...responses].toSorted(([a], [b]) => seeds.indexOf(a) - seeds.indexOf(b)))
   }
 
-  /** The other brokers could never reach this one if its own entry leads elsewhere. */
+  /** Checks that this broker's own entry in the seed list leads to it. Otherwise the other brokers cannot reach it. */
   async #mappingProblem(): Promise<JoinError | null> {
     const { mappedAddress, seedSetting, listen } = this.#options
     if (mappedAddress === undefined) return null
@@ -180,12 +180,15 @@ class ClusterBootstrap {
   /** Requests a node id from the active controller. Any other member redirects the request. */
   async #admission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
-    const requestNodeId = async (at: string): Promise<Admission> => {
-      const response = await identifyPeer(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
+    const requestNodeId = async (memberAddress: string): Promise<Admission> => {
+      const response = await identifyPeer(memberAddress, sockets, nodeIdRequest(nodeId)).catch(() => null)
       return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
     }
-    const first = await requestNodeId(address)
-    const admission = 'leader' in first && first.leader !== null ? await requestNodeId(first.leader) : first
+    const firstResponse = await requestNodeId(address)
+    const admission =
+      'leader' in firstResponse && firstResponse.leader !== null
+        ? await requestNodeId(firstResponse.leader)
+        : firstResponse
     if ('leader' in admission) return { obstacle: 'the cluster has no active controller' }
     if ('problem' in admission) return admission
     await this.#throwIfFormerMember(admission.absent ?? [])
@@ -193,9 +196,9 @@ class ClusterBootstrap {
   }
 
   /** Under a new id, a broker that has lost its disk would leave its former replicas and its vote offline. */
-  async #throwIfFormerMember(absent: readonly AbsentMember[]): Promise<void> {
-    if (absent.length === 0) return
-    const checks = absent.map(async ({ nodeId, address }) => {
+  async #throwIfFormerMember(absentMembers: readonly AbsentMember[]): Promise<void> {
+    if (absentMembers.length === 0) return
+    const checks = absentMembers.map(async ({ nodeId, address }) => {
       const response = await this.#request(address).catch(() => null)
       if (response?.id !== this.#id) return
       const remedy = `to replace that broker, start with node.id=${nodeId}; to add a broker, set an unused node.id`
@@ -210,11 +213,11 @@ class ClusterBootstrap {
     if (nowMs - this.#rejectedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
   }
 
-  #wait(what: string): void {
+  #logWaitReason(reason: string): void {
     const { clock, onWaiting } = this.#options
-    if (what === this.#logged || clock.monotonicMs() - this.#beganMs < QUIET_MS) return
-    this.#logged = what
-    onWaiting(what)
+    if (reason === this.#loggedReason || clock.monotonicMs() - this.#startMs < QUIET_MS) return
+    this.#loggedReason = reason
+    onWaiting(reason)
   }
 }
 

@@ -39,8 +39,8 @@ export class ClusterClock implements Clock {
   readonly #options: ClusterClockOptions
   readonly #offsets = new Map<number, number>()
   /** The bounds of the clock offset according to a majority of brokers. */
-  #earliest = Number.NEGATIVE_INFINITY
-  #latest = Number.POSITIVE_INFINITY
+  #minOffsetMs = Number.NEGATIVE_INFINITY
+  #maxOffsetMs = Number.POSITIVE_INFINITY
   /** The offset that a majority has reached. While too few peers are known, the lowest known offset. */
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
@@ -57,8 +57,8 @@ export class ClusterClock implements Clock {
       after: (delayMs, run) => clock.after(delayMs, run),
       nextTurn: run => afterTurn(clock, run),
       wallMs: () => {
-        const ownMs = clock.wallMs()
-        return Math.max(ownMs, this.#agreedMs(ownMs))
+        const localMs = clock.wallMs()
+        return Math.max(localMs, this.#agreedMs(localMs))
       }
     }
   }
@@ -101,41 +101,41 @@ export class ClusterClock implements Clock {
   }
 
   #agreedMs(ms: number): number {
-    if (this.#latest === Number.POSITIVE_INFINITY && this.#earliest === Number.NEGATIVE_INFINITY) return ms
+    if (this.#maxOffsetMs === Number.POSITIVE_INFINITY && this.#minOffsetMs === Number.NEGATIVE_INFINITY) return ms
     const atMs = this.monotonicMs()
-    if (ms - atMs > this.#latest + SKEW_MS_MAX) return Math.floor(this.#latest + atMs)
-    return ms - atMs < this.#earliest - SKEW_MS_MAX ? Math.floor(this.#earliest + atMs) : ms
+    if (ms - atMs > this.#maxOffsetMs + SKEW_MS_MAX) return Math.floor(this.#maxOffsetMs + atMs)
+    return ms - atMs < this.#minOffsetMs - SKEW_MS_MAX ? Math.floor(this.#minOffsetMs + atMs) : ms
   }
 
   /** Polls all peers. Resolves with the first response, or when all have failed. */
   async #poll(): Promise<void> {
     if (this.#isStopped) return
-    const others = this.#options.others()
-    for (const id of this.#offsets.keys()) if (!others.includes(id)) this.#offsets.delete(id)
-    this.#computeBounds(others)
-    const isComplete = others.every(id => this.#offsets.has(id))
+    const peerIds = this.#options.others()
+    for (const id of this.#offsets.keys()) if (!peerIds.includes(id)) this.#offsets.delete(id)
+    this.#computeBounds(peerIds)
+    const isComplete = peerIds.every(id => this.#offsets.has(id))
     this.#timer = this.#options.clock.after(isComplete ? POLL_MS : RETRY_POLL_MS, () => void this.#poll())
-    await Promise.any(others.map(id => this.#pollPeer(id))).catch(() => {})
+    await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
 
   async #pollPeer(id: number): Promise<void> {
     const { fetchWallClock, others } = this.#options
     const sentMs = this.monotonicMs()
     const wallMs = await fetchWallClock(id)
-    const tookMs = this.monotonicMs() - sentMs
-    if (wallMs === null || tookMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
+    const roundTripMs = this.monotonicMs() - sentMs
+    if (wallMs === null || roundTripMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')
-    this.#offsets.set(id, wallMs - sentMs - tookMs / 2)
+    this.#offsets.set(id, wallMs - sentMs - roundTripMs / 2)
     this.#computeBounds(others())
   }
 
-  #computeBounds(others: readonly number[]): void {
-    const known = others.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
+  #computeBounds(peerIds: readonly number[]): void {
+    const peerOffsets = peerIds.flatMap(id => this.#offsets.get(id) ?? []).toSorted((a, b) => b - a)
     // One more than this is a majority of all brokers, including this one.
-    const half = Math.floor((others.length + 1) / 2)
-    this.#earliest = known[half] ?? Number.NEGATIVE_INFINITY
-    this.#latest = known.at(-1 - half) ?? Number.POSITIVE_INFINITY
-    this.#retentionOffsetMs = known[Math.min(half, known.length) - 1] ?? Number.POSITIVE_INFINITY
+    const half = Math.floor((peerIds.length + 1) / 2)
+    this.#minOffsetMs = peerOffsets[half] ?? Number.NEGATIVE_INFINITY
+    this.#maxOffsetMs = peerOffsets.at(-1 - half) ?? Number.POSITIVE_INFINITY
+    this.#retentionOffsetMs = peerOffsets[Math.min(half, peerOffsets.length) - 1] ?? Number.POSITIVE_INFINITY
     const wallMs = this.#options.clock.wallMs()
     const aheadMs = wallMs - this.retentionTimeMs(wallMs)
     const hasSkew = aheadMs !== 0

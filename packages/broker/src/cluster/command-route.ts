@@ -19,7 +19,12 @@ export interface CommandRouteOptions {
   readonly isLocalController: () => boolean
   /** The remote controller; null: none is known. */
   readonly leader: () => PeerId | null
-  readonly call: (to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number) => Promise<RpcResponse>
+  readonly call: (
+    controllerId: PeerId,
+    name: RpcName,
+    args: readonly unknown[],
+    timeoutMs: number
+  ) => Promise<RpcResponse>
   /** Resolves when this broker has applied the metadata log up to `index`. */
   readonly reached: (index: number) => Promise<void>
   readonly timeoutMs: () => number
@@ -43,12 +48,12 @@ export class CommandRoute {
 
   /** Wraps the named commands of `target`. They run locally on the active controller, and are RPCs on other brokers. */
   wrap<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
-    const routed = names.map(name => {
+    const entries = names.map(name => {
       const command: Command = target[name]
       const run = (...args: never[]): Promise<unknown> => this.#execute(name, args, () => command.apply(target, args))
       return [name, run]
     })
-    return Object.fromEntries(routed) as Pick<T, Name>
+    return Object.fromEntries(entries) as Pick<T, Name>
   }
 
   /**
@@ -57,26 +62,26 @@ export class CommandRoute {
    */
   async #execute(name: RpcName, args: readonly unknown[], runLocally: () => Promise<unknown>): Promise<unknown> {
     const { clock, isLocalController, leader, reached, timeoutMs } = this.#options
-    const untilMs = clock.monotonicMs() + timeoutMs()
+    const deadlineMs = clock.monotonicMs() + timeoutMs()
     let attemptMs = RPCS[name].isIdempotent ? FIRST_ATTEMPT_MS : Number.POSITIVE_INFINITY
     for (let attempt = 0; ; attempt++) {
       if (isLocalController()) return runLocally()
-      const to = leader()
-      const leftMs = untilMs - clock.monotonicMs()
-      if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'there is no active controller')
-      if (to !== null) {
+      const controllerId = leader()
+      const remainingMs = deadlineMs - clock.monotonicMs()
+      if (remainingMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'there is no active controller')
+      if (controllerId !== null) {
         try {
           const delayMs = delayMsAt('a command to the controller is delayed')
           if (delayMs > 0) await this.#sleeper.sleep(delayMs)
-          const { answer, index } = await this.#call(to, name, args, Math.min(leftMs, attemptMs))
+          const { answer, index } = await this.#call(controllerId, name, args, Math.min(remainingMs, attemptMs))
           if (isFaultAt('the response of the controller is lost')) throw new PeerCallFailed('unknown', 'no response')
           await reached(index)
           return answer
         } catch (error) {
           if (!(error instanceof PeerCallFailed)) throw error
           const { reason, message } = error
-          if (reason === 'unknown' && leader() === to) attemptMs *= 2
-          const isFinal = !RPCS[name].isIdempotent || clock.monotonicMs() >= untilMs
+          if (reason === 'unknown' && leader() === controllerId) attemptMs *= 2
+          const isFinal = !RPCS[name].isIdempotent || clock.monotonicMs() >= deadlineMs
           if (reason === 'unknown' && isFinal) throw new ProposalRefused('NOT_CONTROLLER', message)
           if (reason === 'KAFKA_STORAGE_ERROR' || reason === 'UNSUPPORTED_VERSION')
             throw new ProposalRefused(reason, message)
@@ -88,18 +93,19 @@ export class CommandRoute {
     }
   }
 
-  /** Fails as soon as another broker is the controller: one that hangs would keep the command until its timeout. */
-  async #call(to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number): Promise<RpcResponse> {
+  /** Sends the RPC, and fails early on a controller failover, so that a hung controller does not block the command. */
+  async #call(controllerId: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number): Promise<RpcResponse> {
     const { clock, isLocalController, leader, call } = this.#options
-    const deposed = Promise.withResolvers<never>()
+    const failover = Promise.withResolvers<never>()
     const check = (): void => {
-      if (!isLocalController() && (leader() ?? to) === to) return void (timer = clock.after(FAILOVER_POLL_MS, check))
+      if (!isLocalController() && (leader() ?? controllerId) === controllerId)
+        return void (timer = clock.after(FAILOVER_POLL_MS, check))
       mark('a command outlives its controller')
-      deposed.reject(new PeerCallFailed('unknown', `broker ${to} is no longer the active controller`))
+      failover.reject(new PeerCallFailed('unknown', `broker ${controllerId} is no longer the active controller`))
     }
     let timer = clock.after(FAILOVER_POLL_MS, check)
     try {
-      return await Promise.race([call(to, name, args, timeoutMs), deposed.promise])
+      return await Promise.race([call(controllerId, name, args, timeoutMs), failover.promise])
     } finally {
       timer.cancel()
     }

@@ -80,8 +80,8 @@ export class ControllerClient {
           this.cluster
             .electLeaders(partitions, isUnclean)
             .catch(onRejected(rejection => errorsFor(partitions, rejection))),
-        reassign: requested =>
-          this.cluster.reassign(requested).catch(onRejected(rejection => errorsFor(requested, rejection))),
+        reassign: reassignments =>
+          this.cluster.reassign(reassignments).catch(onRejected(rejection => errorsFor(reassignments, rejection))),
         unregister: nodeId => this.cluster.unregister(nodeId).catch(onRejected(rejection => rejection)),
         raiseVersion: raise => this.cluster.raiseVersion(raise).catch(onRejected(rejection => rejection))
       },
@@ -102,15 +102,15 @@ export class ControllerClient {
   /** See Peers.isUpToDate. */
   async isUpToDate(): Promise<boolean> {
     const { store } = this.#options
-    // The controller may know more than it has applied, and the route waits only for the latter.
-    const confirmed = this.#reads.catchUp().then(
+    // The controller may know of entries that it has not applied, and CommandRoute waits only for applied entries.
+    const confirmation = this.#reads.catchUp().then(
       index => store.reached(index).then(() => true),
       onRejected(() => false)
     )
     // A local controller waits for its quorum without a time limit.
     const timeout = Promise.withResolvers<boolean>()
     const timer = this.#options.clock.after(READ_TIMEOUT_MS, () => timeout.resolve(false))
-    return Promise.race([confirmed, timeout.promise]).finally(() => timer.cancel())
+    return Promise.race([confirmation, timeout.promise]).finally(() => timer.cancel())
   }
 
   /** Retries `isUpToDate` until it succeeds. */
@@ -123,14 +123,14 @@ export class ControllerClient {
 
   #controllerCommands(route: CommandRoute): Commands {
     const { controller } = this.#options
-    const remote = route.wrap(controller, CONTROLLER_COMMANDS)
+    const routedCommands = route.wrap(controller, CONTROLLER_COMMANDS)
     const commands: Commands = {
-      ...remote,
+      ...routedCommands,
       // Never rejects: assignments that are not reported before shutdown are reported after the next start.
       assignDirectories: (...args) => {
         const assign = async (): Promise<boolean> => {
           // oxlint-disable-next-line no-unnecessary-boolean-literal-compare -- older brokers send undefined
-          if ((await remote.assignDirectories(...args)) !== false) return true
+          if ((await routedCommands.assignDirectories(...args)) !== false) return true
           throw new ProposalRefused('NOT_CONTROLLER', 'another broker is the active controller now')
         }
         return this.#retry(assign).catch(onRejected(() => false))
@@ -140,13 +140,15 @@ export class ControllerClient {
         return controller.appliedIndex
       },
       createTopics: (topics, options) =>
-        remote.createTopics(topics, options).catch(onRejected(rejection => topics.map(() => rejection))),
+        routedCommands.createTopics(topics, options).catch(onRejected(rejection => topics.map(() => rejection))),
       ensureTopics: names =>
-        remote.ensureTopics(names).catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
-      deleteTopic: id => remote.deleteTopic(id).catch(onRejected(rejection => rejection)),
-      createPartitions: request => remote.createPartitions(request).catch(onRejected(rejection => rejection)),
+        routedCommands
+          .ensureTopics(names)
+          .catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
+      deleteTopic: id => routedCommands.deleteTopic(id).catch(onRejected(rejection => rejection)),
+      createPartitions: request => routedCommands.createPartitions(request).catch(onRejected(rejection => rejection)),
       alterAllConfigs: alterations =>
-        remote.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
+        routedCommands.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
       execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
@@ -208,8 +210,8 @@ export function fenceProposals(controller: Commands, proposals: readonly IsrChan
       for (const { topicId, index, partitionEpoch } of proposals) {
         const partition = controller.image.topicById(topicId)?.partitions[index]
         if (partition?.partitionEpoch !== partitionEpoch) continue
-        const bumped = { ...partition, partitionEpoch: partitionEpoch + 1 }
-        records.set(`${topicId}/${index}`, { type: 'partition', topicId, ...bumped })
+        const bumpedPartition = { ...partition, partitionEpoch: partitionEpoch + 1 }
+        records.set(`${topicId}/${index}`, { type: 'partition', topicId, ...bumpedPartition })
       }
       return { records: [...records.values()], respond: () => proposals.map(() => 'NONE') }
     },

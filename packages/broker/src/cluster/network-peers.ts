@@ -42,7 +42,7 @@ export interface NetworkPeersOptions
   /** Startup is waiting for a controller, which needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
   /** Another step of the startup is waiting for the cluster. */
-  readonly onSlowStep: (what: string) => void
+  readonly onSlowStep: (description: string) => void
   /** Inter-broker addresses of cluster members. */
   readonly seeds: readonly string[]
   readonly isJoining: boolean
@@ -53,7 +53,7 @@ export interface NetworkPeersOptions
   readonly onLeft: () => void
   /** This broker cannot apply committed metadata, and rejects clients until it can. */
   readonly onMetadataStalled: () => void
-  /** See ClusterClockOptions. */
+  /** Called when clock skew begins, with how far the local clock is ahead, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
   /** Makes a connected socket read into the caller's buffers. */
   readonly readInto: (socket: Socket, into: ReadInto) => Socket
@@ -91,7 +91,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly #isrChanges: AlterPartitionBatcher
   readonly #proposalFences: AlterPartitionBatcher
   /** This field and the next are null until `connect`. */
-  #local: LocalMetadata | null = null
+  #localMetadata: LocalMetadata | null = null
   #components: Components | null = null
   #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
@@ -101,7 +101,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   /** Watches the startup steps; null before `start` and after `ready`. */
   #waits: StartupWaits | null = null
   #firstHandshakeUntilMs = 0
-  #secondCluster: Error | null = null
+  #secondClusterError: Error | null = null
   #isStopped = false
   /** Follower connections are rejected until `ready`. */
   #connections: Connections = { take: socket => void socket.destroy(), disconnectClients() {} }
@@ -128,10 +128,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     })
     this.clock = new ClusterClock({
       ...options,
-      others: () => [...(this.#local?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
+      others: () => [...(this.#localMetadata?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
       fetchWallClock: id => this.#fetchWallClock(id)
     })
-    const broker = (brokerId: number) => this.#local?.store.image.brokers.get(brokerId)
+    const broker = (brokerId: number) => this.#localMetadata?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
       ...options,
       firstSessionId: (prng.u32() >>> 1) + 1,
@@ -142,10 +142,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
           const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
           return epoch === brokerEpoch && !isFenced && !isStopping
         },
-        isLive: brokerId => this.#local !== null && isAvailable(this.#local.store.image, brokerId),
+        isLive: brokerId => this.#localMetadata !== null && isAvailable(this.#localMetadata.store.image, brokerId),
         alterIsr: proposal => this.#alterIsr(proposal),
         isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
-        protocolVersion: () => this.#local?.store.image.protocolVersion ?? 0,
+        protocolVersion: () => this.#localMetadata?.store.image.protocolVersion ?? 0,
         disks: {
           isFull: brokerId => broker(brokerId)?.isFull === true,
           report: isFull => this.#reportDiskFull(isFull)
@@ -171,7 +171,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   connect(local: LocalMetadata): RoutedCommands {
-    this.#local = local
+    this.#localMetadata = local
     const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
     const liveness = new BrokerLiveness(context)
     const quorumAdmin = new QuorumAdmin({ ...context, lastContactMs: member => liveness.lastContactMs(member) })
@@ -200,12 +200,15 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     this.#components = { liveness, apis, client, lifecycle, membership }
     const { routed } = client
     const register: RoutedCluster['register'] = registration =>
-      this.#during('the active controller has not registered this broker yet', routed.cluster.register(registration))
+      this.#startupStep(
+        'the active controller has not registered this broker yet',
+        routed.cluster.register(registration)
+      )
     return { ...routed, cluster: { ...routed.cluster, register } }
   }
 
   async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
-    const { quorum } = this.#local as LocalMetadata
+    const { quorum } = this.#localMetadata as LocalMetadata
     const { isDefaultPort, onPortTaken, onWaiting, seeds } = this.#options
     const { membership, lifecycle, client } = this.#connected
     const listenResult = await this.network.listen().catch((error: Error) => error)
@@ -220,9 +223,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     membership.start()
     this.#watchStartup(checkCancelled)
     if (quorum.status.voters.length === 0) {
-      const through = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
-      const what = `no active controller has admitted this broker yet, ${through}; a majority of the voters must be running`
-      await this.#during(what, lifecycle.join(seeds))
+      const seedsText = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
+      const description = `no active controller has admitted this broker yet, ${seedsText}; a majority of the voters must be running`
+      await this.#startupStep(description, lifecycle.join(seeds))
       // The log may have arrived meanwhile, and `join` keeps a connection to one seed only.
       if (quorum.members.length > 0) this.network.follow(quorum.members)
     }
@@ -235,9 +238,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       if (!hasLogged) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
       hasLogged = true
     }
-    await this.#during(null, client.catchUp())
-    await this.#during('the other brokers have not reported their clocks yet', this.clock.start())
-    if (quorum.hasRemovedLostVoters) await this.#during('the lost brokers are not fenced yet', this.#fenceOthers())
+    await this.#startupStep(null, client.catchUp())
+    await this.#startupStep('the other brokers have not reported their clocks yet', this.clock.start())
+    if (quorum.hasRemovedLostVoters) await this.#startupStep('the lost brokers are not fenced yet', this.#fenceOthers())
   }
 
   #watchStartup(checkCancelled: () => void): void {
@@ -257,24 +260,27 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     })
   }
 
-  /** See StartupWaits. */
-  #during<T>(what: string | null, work: Promise<T>): Promise<T> {
-    return this.#waits?.during(what, work) ?? work
+  /** Awaits one startup step under the watch of StartupWaits, which reports a slow step. */
+  #startupStep<T>(description: string | null, work: Promise<T>): Promise<T> {
+    return this.#waits?.during(description, work) ?? work
   }
 
   #onSecondCluster(problem: string): void {
-    if (this.#secondCluster !== null || this.#isStopped) return
-    this.#secondCluster = new Error(problem)
+    if (this.#secondClusterError !== null || this.#isStopped) return
+    this.#secondClusterError = new Error(problem)
     this.#options.onSecondCluster(problem)
   }
 
   #throwIfSecondCluster(): void {
-    if (this.#secondCluster !== null) throw this.#secondCluster
+    if (this.#secondClusterError !== null) throw this.#secondClusterError
   }
 
-  /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
+  /**
+   * Fences the lost brokers. Registration briefly removes this broker from each ISR, which would otherwise leave only
+   * lost brokers in the ISR.
+   */
   async #fenceOthers(): Promise<void> {
-    const { store, cluster } = this.#local as LocalMetadata
+    const { store, cluster } = this.#localMetadata as LocalMetadata
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
       if (nodeId === this.#options.nodeId || isFenced) continue
       await cluster.changeBrokerState({ nodeId, isFenced: true, isStopping: false })
@@ -283,7 +289,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** Releases an unused default port, which another broker on this machine needs for clients. */
   #releasePort(): string {
-    if (!this.#options.isDefaultPort || this.#local?.quorum.members.length !== 1) return ''
+    if (!this.#options.isDefaultPort || this.#localMetadata?.quorum.members.length !== 1) return ''
     this.network.stopListening()
     this.#options.onPortTaken(null, false)
     return PORT_RELEASED_RESPONSE
@@ -294,9 +300,9 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     void this.#components?.membership.reconcile()
   }
 
-  /** A client that has just lost its connection requests metadata before the election, and would then back off. */
+  /** Waits for a pending failover. A client that got metadata from before the leader election would back off. */
   async leadersSettled(): Promise<void> {
-    if ((this.#local?.store.image.brokers.size ?? 0) < 2) return
+    if ((this.#localMetadata?.store.image.brokers.size ?? 0) < 2) return
     // Wait at least once: this broker may detect the closed connection later than the client did.
     do await sleep(this.#options.clock, FAILOVER_POLL_MS)
     while (this.#connected.liveness.isFailoverPending)
@@ -306,18 +312,18 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   replicationState(): ReplicationState {
     const { nodeId } = this.#options
     let reassigning = 0
-    for (const { partitions } of this.#local?.store.image.topics() ?? [])
+    for (const { partitions } of this.#localMetadata?.store.image.topics() ?? [])
       reassigning += partitions.filter(each => each.leader === nodeId && isReassigning(each)).length
     return { peers: this.replication.lags(), members: this.#memberStates(), reassigning }
   }
 
   #memberStates(): MemberState[] {
     const { clock, nodeId } = this.#options
-    const { quorum } = this.#local ?? {}
+    const { quorum } = this.#localMetadata ?? {}
     if (quorum?.status.role !== 'leader') return []
     const { voters, learners, lastIndex } = quorum.status
-    const others = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
-    return others.map(member => {
+    const otherMembers = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
+    return otherMembers.map(member => {
       const lastContactMs = this.lastContactMs(member.nodeId)
       const lagEntries = lastIndex - Math.max(0, quorum.lastIndexOf(member))
       return {
@@ -364,12 +370,12 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async ready(connections: Connections): Promise<void> {
-    await this.#during('a member is still connected to another process with this node id', this.#untilAccepted())
+    await this.#startupStep('a member is still connected to another process with this node id', this.#untilAccepted())
     this.#connections = connections
     this.#beforeRetry = () => {
       if (this.#isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
     }
-    await this.#during('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
+    await this.#startupStep('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
     this.#throwIfSecondCluster()
     this.#waits?.stop()
     this.#waits = null
@@ -388,13 +394,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   #throwIfDuplicate(): void {
     if ((this.network.duplicateDetectedMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
-    const what = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
+    const description = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
     const remedy = 'stop the other process, or use `streambus restore` to turn the copy into a separate broker'
-    throw new Error(`${what}: ${remedy}`)
+    throw new Error(`${description}: ${remedy}`)
   }
 
   leaderOf(topic: string, index: number): number | null {
-    const { leader = -1 } = this.#local?.store.image.topicByName(topic)?.partitions[index] ?? {}
+    const { leader = -1 } = this.#localMetadata?.store.image.topicByName(topic)?.partitions[index] ?? {}
     return leader < 0 || leader === this.#options.nodeId ? null : leader
   }
 
@@ -413,11 +419,11 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports> {
-    const { store } = this.#local as LocalMetadata
-    return surveyLogs(store.image, partitions, async (nodeId, own) => {
-      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
+    const { store } = this.#localMetadata as LocalMetadata
+    return surveyLogs(store.image, partitions, async (nodeId, brokerPartitions) => {
+      if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, brokerPartitions)
       try {
-        return (await this.call(nodeId, 'describeLogs', [store.knownIndex, own])) as DescribedLogs
+        return (await this.call(nodeId, 'describeLogs', [store.knownIndex, brokerPartitions])) as DescribedLogs
       } catch (error) {
         if (!(error instanceof CoordinatorError)) throw error
         return null
@@ -426,14 +432,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   isRemoved(nodeId: number): boolean {
-    const broker = this.#local?.store.image.brokers.get(nodeId)
+    const broker = this.#localMetadata?.store.image.brokers.get(nodeId)
     // A restored broker has no address, and is not a quorum member, until its first start.
     return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
   /** `metadataIndex`: an index at which the partitions were leaderless. */
   async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
-    const { store } = this.#local as LocalMetadata
+    const { store } = this.#localMetadata as LocalMetadata
     await store.reached(metadataIndex)
     return {
       brokerEpoch: store.image.brokers.get(this.#options.nodeId)?.epoch ?? -1,
@@ -451,13 +457,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async controlledShutdown(): Promise<void> {
-    const brokers = this.#local?.store.image.brokers.values() ?? []
+    const brokers = this.#localMetadata?.store.image.brokers.values() ?? []
     const isSuccessor = ({ nodeId, isFenced, isStopping }: RegisteredBroker): boolean =>
       nodeId !== this.#options.nodeId && !isFenced && !isStopping
     // The last live broker has no successor to wait for.
     if (![...brokers].some(isSuccessor)) return
-    const transferred = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
-    await waitAtMost(this.#options.clock, CONTROLLED_SHUTDOWN_TIMEOUT_MS, transferred)
+    const leadershipTransfer = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
+    await waitAtMost(this.#options.clock, CONTROLLED_SHUTDOWN_TIMEOUT_MS, leadershipTransfer)
   }
 
   stop(): void {
@@ -477,7 +483,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** A single broker does not report a full disk, because no other broker could take over. */
   async #reportDiskFull(isFull: boolean): Promise<void> {
-    if ((this.#local?.store.image.brokers.size ?? 0) < 2) return
+    if ((this.#localMetadata?.store.image.brokers.size ?? 0) < 2) return
     await this.#connected.client.cluster
       .reportDiskFull({ nodeId: this.#options.nodeId, isFull })
       .catch(onRejected(() => {}))
@@ -494,7 +500,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
     }
     // The response arrives only after this broker has applied the change.
-    const partition = this.#local?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
+    const partition = this.#localMetadata?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
     const { partitionEpoch, isr, eligible = [] } = partition
     return { kind: 'accepted', partitionEpoch, isr, eligible }

@@ -14,9 +14,9 @@ export const yes = (): Buffer => der(0x01, Buffer.from([0xff]))
 
 /** Encodes a non-negative INTEGER from big-endian bytes. */
 export function integer(bytes: Uint8Array): Buffer {
-  const first = bytes.findIndex(byte => byte !== 0)
-  const shortest = first === -1 ? Buffer.from([0]) : bytes.subarray(first)
-  return der(0x02, ...((shortest[0] as number) >= 0x80 ? [Buffer.from([0])] : []), shortest)
+  const firstNonZero = bytes.findIndex(byte => byte !== 0)
+  const significantBytes = firstNonZero === -1 ? Buffer.from([0]) : bytes.subarray(firstNonZero)
+  return der(0x02, ...((significantBytes[0] as number) >= 0x80 ? [Buffer.from([0])] : []), significantBytes)
 }
 
 export function bits(bytes: Uint8Array, unusedBits = 0): Buffer {
@@ -32,8 +32,8 @@ export function oid(text: string): Buffer {
 /** Encodes UTCTime until 2049 and GeneralizedTime from 2050 (RFC 5280). */
 export function time(atMs: number): Buffer {
   const digits = new Date(atMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '')
-  const isShort = digits < '2050'
-  return der(isShort ? 0x17 : 0x18, Buffer.from(isShort ? digits.slice(2) : digits, 'latin1'))
+  const isUtcTime = digits < '2050'
+  return der(isUtcTime ? 0x17 : 0x18, Buffer.from(isUtcTime ? digits.slice(2) : digits, 'latin1'))
 }
 
 function base128(value: number): number[] {
@@ -57,14 +57,18 @@ export interface DerElement {
 
 /** Splits `bytes` into consecutive DER values. The input must already have been validated by OpenSSL. */
 export function elementsOf(bytes: Buffer): DerElement[] {
-  const found: DerElement[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const short = bytes[at + 1] as number
-    const digits = short < 0x80 ? 0 : short & 0x7f
-    const from = at + 2 + digits
-    const end = from + (digits === 0 ? short : bytes.readUIntBE(at + 2, digits))
-    found.push({ tag: bytes[at] as number, content: bytes.subarray(from, end), whole: bytes.subarray(at, end) })
-    at = end
+  const elements: DerElement[] = []
+  for (let position = 0; position < bytes.length; ) {
+    const lengthByte = bytes[position + 1] as number
+    const digits = lengthByte < 0x80 ? 0 : lengthByte & 0x7f
+    const contentStart = position + 2 + digits
+    const end = contentStart + (digits === 0 ? lengthByte : bytes.readUIntBE(position + 2, digits))
+    elements.push({
+      tag: bytes[position] as number,
+      content: bytes.subarray(contentStart, end),
+      whole: bytes.subarray(position, end)
+    })
+    position = end
   }
-  return found
+  return elements
 }

@@ -9,8 +9,8 @@ const SUBJECT_KEY_IDENTIFIER = oid('2.5.29.14')
 const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59)
 
 function partsOf(certificate: Buffer) {
-  const [signed, ...signature] = elementsOf((elementsOf(certificate)[0] as DerElement).content)
-  const fields = elementsOf((signed as DerElement).content)
+  const [tbsCertificate, ...signature] = elementsOf((elementsOf(certificate)[0] as DerElement).content)
+  const fields = elementsOf((tbsCertificate as DerElement).content)
   // The serial number, the algorithm and the issuer precede these two fields.
   const [validity, subject] = fields.slice(fields[0]?.tag === VERSION_TAG ? 4 : 3) as [DerElement, DerElement]
   return { fields, validity, subject, signature }
@@ -29,10 +29,10 @@ export function keyIdentifierOf(certificate: Buffer): Buffer | null {
   return value === undefined ? null : (elementsOf(value.content)[0]?.content ?? null)
 }
 
-/** For trust anchors only: the result has an invalid signature, which is not verified on an anchor. */
+/** Removes a trust anchor's expiry. This invalidates the signature, which is not verified on a trust anchor. */
 export function withoutExpiry(certificate: X509Certificate): X509Certificate {
   const { fields, validity, signature } = partsOf(certificate.raw)
-  const endless = sequence((elementsOf(validity.content)[0] as DerElement).whole, time(NO_EXPIRY_MS))
-  const signed = sequence(...fields.map(field => (field === validity ? endless : field.whole)))
-  return new X509Certificate(sequence(signed, ...signature.map(({ whole }) => whole)))
+  const unlimitedValidity = sequence((elementsOf(validity.content)[0] as DerElement).whole, time(NO_EXPIRY_MS))
+  const tbsCertificate = sequence(...fields.map(field => (field === validity ? unlimitedValidity : field.whole)))
+  return new X509Certificate(sequence(tbsCertificate, ...signature.map(({ whole }) => whole)))
 }

@@ -59,7 +59,7 @@ export function makeCertificate(options: CertificateOptions): KeyAndCertificate 
   const signer: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
   const { algorithm, hash = null } = SIGNATURES[signer.asymmetricKeyType ?? ''] ?? {}
   if (algorithm === undefined) throw new Error('the key of the CA must be an RSA, EC or EdDSA key')
-  const signed = sequence(
+  const tbsCertificate = sequence(
     der(0xa0, integer(Buffer.from([2]))),
     integer(serialNumber()),
     algorithm,
@@ -74,7 +74,7 @@ export function makeCertificate(options: CertificateOptions): KeyAndCertificate 
       )
     )
   )
-  const certificate = sequence(signed, algorithm, bits(sign(hash, signed, signer)))
+  const certificate = sequence(tbsCertificate, algorithm, bits(sign(hash, tbsCertificate, signer)))
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     certificate: new X509Certificate(certificate).toString()
@@ -88,15 +88,15 @@ function extensions(
   const isCa = authority === null || isIntermediate
   // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
   const usage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
-  const all = [
+  const encodedExtensions = [
     extension('2.5.29.19', isCa ? sequence(yes()) : sequence(), true),
     extension('2.5.29.15', usage, true),
     extension('2.5.29.14', octets(keys.own))
   ]
-  if (keys.issuer !== null) all.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))
-  if (!isCa) all.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
-  if (hosts.length > 0) all.push(extension('2.5.29.17', sequence(...hosts.map(hostName))))
-  return all
+  if (keys.issuer !== null) encodedExtensions.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))
+  if (!isCa) encodedExtensions.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
+  if (hosts.length > 0) encodedExtensions.push(extension('2.5.29.17', sequence(...hosts.map(hostName))))
+  return encodedExtensions
 }
 
 function extension(id: string, value: Buffer, isCritical = false): Buffer {
@@ -110,12 +110,14 @@ function hostName(host: string): Buffer {
 function addressBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number))
   // The URL parser normalizes an IPv4 address embedded in an IPv6 address to hexadecimal.
-  const plain = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
-  const [head = '', tail = ''] = plain.split('::')
+  const normalizedAddress = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
+  const [head = '', tail = ''] = normalizedAddress.split('::')
   const groups = (text: string): string[] => text.split(':').filter(group => group !== '')
   const zeros = Array.from({ length: 8 - groups(head).length - groups(tail).length }, () => '0')
-  const all = plain.includes('::') ? [...groups(head), ...zeros, ...groups(tail)] : groups(plain)
-  return Buffer.from(all.map(group => group.padStart(4, '0')).join(''), 'hex')
+  const hexGroups = normalizedAddress.includes('::')
+    ? [...groups(head), ...zeros, ...groups(tail)]
+    : groups(normalizedAddress)
+  return Buffer.from(hexGroups.map(group => group.padStart(4, '0')).join(''), 'hex')
 }
 
 function nameOf(commonName: string): Buffer {

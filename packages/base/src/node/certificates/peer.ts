@@ -18,7 +18,7 @@ const VALIDITY_DAYS = 30
 /** Renewal starts this long before expiry, which leaves time to notice failures. */
 const RENEW_BEFORE_MS = 10 * DAY_MS
 /** Host names have no spaces, so a listener certificate cannot pass as a peer certificate. */
-const PEER = /^CN=peer (\d+)$/m
+const PEER_SUBJECT = /^CN=peer (\d+)$/m
 
 /** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */
 export function peerCertificate(current: KeyAndCertificate | null, options: PeerCertificateOptions): KeyAndCertificate {
@@ -35,7 +35,7 @@ export function peerIdOf(
   certificate: X509Certificate,
   { authority, nowMs }: { readonly authority: string; readonly nowMs: number }
 ): number | null {
-  const [, id] = PEER.exec(certificate.subject) ?? []
+  const [, id] = PEER_SUBJECT.exec(certificate.subject) ?? []
   const isValidNow = Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo)
   if (id === undefined || !isValidNow) return null
   return certificate.verify(new X509Certificate(authority).publicKey) ? Number(id) : null
@@ -45,9 +45,9 @@ function isReusable(
   certificate: X509Certificate,
   { authority, brokerId, hosts, nowMs }: PeerCertificateOptions
 ): boolean {
-  const isOwn = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
+  const matchesBrokerId = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
   const isFarFromExpiry = Date.parse(certificate.validTo) - nowMs > RENEW_BEFORE_MS
   const coversHost = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined
-  return isOwn && isFarFromExpiry && hosts.every(coversHost)
+  return matchesBrokerId && isFarFromExpiry && hosts.every(coversHost)
 }

@@ -7,7 +7,7 @@ const PRIVATE_KEY_TAG = 1
 const TRUSTED_CERTIFICATE_TAG = 2
 const DIGEST_BYTES = 20
 const TIMESTAMP_BYTES = 8
-/** A constant of the format. */
+/** The fixed text that the JKS format includes in its integrity digest. */
 const DIGEST_SALT = Buffer.from('Mighty Aphrodite')
 
 /** An empty password skips the integrity check, as a missing one does in Java. */
@@ -16,38 +16,39 @@ export function readJks(bytes: Buffer, password: string): Keystore {
   if (password !== '' && !sha1(utf16(password), DIGEST_SALT, body).equals(bytes.subarray(-DIGEST_BYTES))) {
     throw new KeystoreError(WRONG_PASSWORD)
   }
-  let at = 4
-  const take = (length: number): Buffer => {
-    if (at + length > body.length) throw new KeystoreError('is truncated')
-    at += length
-    return body.subarray(at - length, at)
+  let position = 4
+  const readBytes = (length: number): Buffer => {
+    if (position + length > body.length) throw new KeystoreError('is truncated')
+    position += length
+    return body.subarray(position - length, position)
   }
-  const int = (): number => take(4).readUInt32BE()
-  const skipString = (): void => void take(take(2).readUInt16BE())
-  const hasCertificateTypes = int() === 2
+  const readUint32 = (): number => readBytes(4).readUInt32BE()
+  const skipString = (): void => void readBytes(readBytes(2).readUInt16BE())
+  const hasCertificateTypes = readUint32() === 2
   const certificate = (): string => {
     if (hasCertificateTypes) skipString()
-    return new X509Certificate(take(int())).toString()
+    return new X509Certificate(readBytes(readUint32())).toString()
   }
   const keys: { readonly encrypted: Buffer; readonly chain: readonly string[] }[] = []
   const trustAnchors: string[] = []
-  for (let count = int(); count > 0; count--) {
-    const tag = int()
+  for (let count = readUint32(); count > 0; count--) {
+    const tag = readUint32()
     skipString()
-    take(TIMESTAMP_BYTES)
+    readBytes(TIMESTAMP_BYTES)
     if (tag === TRUSTED_CERTIFICATE_TAG) trustAnchors.push(certificate())
     else if (tag === PRIVATE_KEY_TAG) {
-      const encrypted = take(int())
+      const encrypted = readBytes(readUint32())
       const chain: string[] = []
-      for (let left = int(); left > 0; left--) chain.push(certificate())
+      for (let remainingCount = readUint32(); remainingCount > 0; remainingCount--) chain.push(certificate())
       keys.push({ encrypted, chain })
       trustAnchors.push(...chain.slice(0, 1))
     } else throw new KeystoreError('has an entry of an unknown type')
   }
-  const [first] = keys
+  const [firstKey] = keys
   return {
     trustAnchors,
-    keyEntry: keyPassword => (first ? { key: decryptKey(first.encrypted, keyPassword), chain: first.chain } : null)
+    keyEntry: keyPassword =>
+      firstKey ? { key: decryptKey(firstKey.encrypted, keyPassword), chain: firstKey.chain } : null
   }
 }
 
@@ -58,9 +59,9 @@ function decryptKey(encryptedPrivateKeyInfo: Buffer, password: string): string {
   const secret = utf16(password)
   const key = Buffer.from(data.subarray(DIGEST_BYTES, -DIGEST_BYTES))
   let block: Buffer = data.subarray(0, DIGEST_BYTES)
-  for (let at = 0; at < key.length; at++) {
-    if (at % DIGEST_BYTES === 0) block = sha1(secret, block)
-    key[at] = (key[at] as number) ^ (block[at % DIGEST_BYTES] as number)
+  for (let position = 0; position < key.length; position++) {
+    if (position % DIGEST_BYTES === 0) block = sha1(secret, block)
+    key[position] = (key[position] as number) ^ (block[position % DIGEST_BYTES] as number)
   }
   if (!sha1(secret, key).equals(data.subarray(-DIGEST_BYTES))) {
     throw new KeystoreError('has a private key that cannot be decrypted: check ssl.key.password')

@@ -20,14 +20,14 @@ export function readPkcs12(bytes: Buffer, password: string): Keystore {
     const leaf = certificates.find(certificate => certificate.checkPrivateKey(key))
     return leaf === undefined ? [] : [{ key, leaf }]
   })
-  const trusted = entries.filter(({ isTrusted }) => isTrusted).map(({ certificate }) => certificate)
-  const [first] = pairs
+  const trustedCertificates = entries.filter(({ isTrusted }) => isTrusted).map(({ certificate }) => certificate)
+  const [firstPair] = pairs
   return {
-    trustAnchors: [...trusted, ...pairs.map(({ leaf }) => leaf)].map(String),
+    trustAnchors: [...trustedCertificates, ...pairs.map(({ leaf }) => leaf)].map(String),
     keyEntry() {
-      if (first === undefined) return null
-      const key = first.key.export({ type: 'pkcs8', format: 'pem' }).toString()
-      return { key, chain: chainOf(first.leaf, certificates).map(String) }
+      if (firstPair === undefined) return null
+      const key = firstPair.key.export({ type: 'pkcs8', format: 'pem' }).toString()
+      return { key, chain: chainOf(firstPair.leaf, certificates).map(String) }
     }
   }
 }
@@ -51,17 +51,17 @@ function bagsOf(pfx: forge.asn1.Asn1, password: string): readonly forge.pkcs12.B
 }
 
 /** node-forge decodes RSA keys and leaves all others as ASN.1. */
-function privateKeyOf({ key, asn1: raw }: forge.pkcs12.Bag): KeyObject {
-  return createPrivateKey(key ? pki.privateKeyToPem(key) : { key: derOf(raw), format: 'der', type: 'pkcs8' })
+function privateKeyOf({ key, asn1: asn1Value }: forge.pkcs12.Bag): KeyObject {
+  return createPrivateKey(key ? pki.privateKeyToPem(key) : { key: derOf(asn1Value), format: 'der', type: 'pkcs8' })
 }
 
 /** Reassembled from the signed part, because node-forge does not encode all signature parameters as it read them. */
-function certificateOf({ cert, asn1: raw }: forge.pkcs12.Bag): X509Certificate {
-  if (!cert) return new X509Certificate(derOf(raw))
-  const signed = cert.tbsCertificate
-  const algorithm = (signed.value as forge.asn1.Asn1[]).find(({ type }) => type === asn1.Type.SEQUENCE)
+function certificateOf({ cert, asn1: asn1Value }: forge.pkcs12.Bag): X509Certificate {
+  if (!cert) return new X509Certificate(derOf(asn1Value))
+  const tbsCertificate = cert.tbsCertificate
+  const algorithm = (tbsCertificate.value as forge.asn1.Asn1[]).find(({ type }) => type === asn1.Type.SEQUENCE)
   const signature = asn1.create(asn1.Class.UNIVERSAL, asn1.Type.BITSTRING, false, `\0${cert.signature}`)
-  const parts = [signed, algorithm as forge.asn1.Asn1, signature]
+  const parts = [tbsCertificate, algorithm as forge.asn1.Asn1, signature]
   return new X509Certificate(derOf(asn1.create(asn1.Class.UNIVERSAL, asn1.Type.SEQUENCE, true, parts)))
 }
 
@@ -69,10 +69,12 @@ function derOf(value: forge.asn1.Asn1): Buffer {
   return Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
 }
 
-function chainOf(leaf: X509Certificate, all: readonly X509Certificate[]): readonly X509Certificate[] {
+function chainOf(leaf: X509Certificate, certificates: readonly X509Certificate[]): readonly X509Certificate[] {
   const chain = [leaf]
-  for (const last of chain) {
-    const issuer = all.find(each => last.checkIssued(each) && !chain.some(({ raw }) => raw.equals(each.raw)))
+  for (const certificate of chain) {
+    const issuer = certificates.find(
+      each => certificate.checkIssued(each) && !chain.some(({ raw }) => raw.equals(each.raw))
+    )
     if (issuer !== undefined) chain.push(issuer)
   }
   return chain

@@ -39,20 +39,20 @@ export interface StatusInput {
  */
 export function statusOf(input: StatusInput): LagStatus {
   const { commits, currentLag, allowedLag = 0 } = input
-  const last = commits.at(-1)
-  if (last === undefined || currentLag <= allowedLag) return 'OK'
-  if (hasStopped(input) && !input.recentEndOffsets.some(end => end <= last.offset)) return 'STOP'
+  const lastCommit = commits.at(-1)
+  if (lastCommit === undefined || currentLag <= allowedLag) return 'OK'
+  if (hasStopped(input) && !input.recentEndOffsets.some(end => end <= lastCommit.offset)) return 'STOP'
   if (hasRewound(commits)) return 'REWIND'
   if (commits.some(({ lag }) => lag !== null && lag <= allowedLag)) return 'OK'
-  if (commits.every(({ offset }) => offset === last.offset)) return 'STALL'
+  if (commits.every(({ offset }) => offset === lastCommit.offset)) return 'STALL'
   return lagNeverFalls(commits) ? 'WARN' : 'OK'
 }
 
 /** The worst of the statuses; OK if there are none. */
 export function worstOf(statuses: Iterable<LagStatus>): LagStatus {
-  let worst = 0
-  for (const status of statuses) worst = Math.max(worst, STATUSES.indexOf(status))
-  return STATUSES[worst] as LagStatus
+  let worstIndex = 0
+  for (const status of statuses) worstIndex = Math.max(worstIndex, STATUSES.indexOf(status))
+  return STATUSES[worstIndex] as LagStatus
 }
 
 function hasStopped({ commits, nowMs }: StatusInput): boolean {
@@ -63,18 +63,20 @@ function hasStopped({ commits, nowMs }: StatusInput): boolean {
 
 /** Only the first backward commit in the window is considered. */
 function hasRewound(commits: readonly CommitSample[]): boolean {
-  const at = commits.findIndex(({ offset }, i) => offset < (commits[i - 1]?.offset ?? Number.NEGATIVE_INFINITY))
-  if (at < 0) return false
-  const before = commits[at - 1]?.offset ?? Number.NEGATIVE_INFINITY
-  return !commits.slice(at).some(({ offset }) => offset >= before)
+  const rewindIndex = commits.findIndex(
+    ({ offset }, i) => offset < (commits[i - 1]?.offset ?? Number.NEGATIVE_INFINITY)
+  )
+  if (rewindIndex < 0) return false
+  const offsetBeforeRewind = commits[rewindIndex - 1]?.offset ?? Number.NEGATIVE_INFINITY
+  return !commits.slice(rewindIndex).some(({ offset }) => offset >= offsetBeforeRewind)
 }
 
 function lagNeverFalls(commits: readonly CommitSample[]): boolean {
-  let before = Number.NEGATIVE_INFINITY
+  let previousLag = Number.NEGATIVE_INFINITY
   for (const { lag } of commits) {
     if (lag === null) continue
-    if (lag < before) return false
-    before = lag
+    if (lag < previousLag) return false
+    previousLag = lag
   }
   return true
 }

@@ -9,7 +9,7 @@ import type {
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
 import { BrokerCalls, type BrokerCallsOptions, fromLeaders, partitionIn, type TopicLookup } from '../broker-calls.ts'
 
-/** Below the timeout of `describeGroups`, so that a hung leader costs only its own partitions. */
+/** Shorter than the cluster view's timeout, so that a hung leader makes only its own partitions unknown. */
 const TIMEOUT_MS = 2_500
 /** The time that a remote leader may spend reading logs for one request. Several coordinators may be waiting for it. */
 const REMOTE_BUDGET_MS = 500
@@ -35,7 +35,7 @@ export class ClusterBacklogs {
     const { local } = options
     this.#options = options
     this.services = {
-      measureBacklogs: (queries, how) => local.measure(queries, how),
+      measureBacklogs: (queries, measureOptions) => local.measure(queries, measureOptions),
       partitionBounds: async partitions => partitions.map(id => local.bounds(id))
     }
     this.#brokers = new BrokerCalls({ ...options, local: this.services, timeoutMs: TIMEOUT_MS })
@@ -50,8 +50,8 @@ export class ClusterBacklogs {
     const { image, nodeId, clock } = this.#options
     const deadlineMs = clock.monotonicMs() + budgetMs
     return fromLeaders(image, queries, (leader, page) => {
-      const leftMs = Math.min(deadlineMs - clock.monotonicMs(), leader === nodeId ? budgetMs : REMOTE_BUDGET_MS)
-      return this.#brokers.call(leader, 'measureBacklogs', page, { withAges, budgetMs: leftMs })
+      const remainingMs = Math.min(deadlineMs - clock.monotonicMs(), leader === nodeId ? budgetMs : REMOTE_BUDGET_MS)
+      return this.#brokers.call(leader, 'measureBacklogs', page, { withAges, budgetMs: remainingMs })
     })
   }
 

@@ -11,7 +11,7 @@ const WINDOWS_MAX = 100_000
 const BATCH_MS = 200
 
 /** One or more consecutive commits of a group for a partition. */
-interface Advance {
+interface OffsetAdvance {
   readonly id: GroupPartition
   /** The committed offset before the first of these commits, if there was one. */
   readonly fromOffset: number | null
@@ -24,7 +24,7 @@ export class CommitTracker {
   readonly windows = new CommitWindows({ windowsMax: WINDOWS_MAX })
   readonly #clock: Clock
   readonly #backlogs: Pick<ClusterBacklogs, 'bounds' | 'localBounds'>
-  #pending = new Map<CommitWindow, Advance>()
+  #pendingAdvances = new Map<CommitWindow, OffsetAdvance>()
   #timer: Timer | null = null
 
   constructor(clock: Clock, backlogs: Pick<ClusterBacklogs, 'bounds' | 'localBounds'>) {
@@ -37,15 +37,18 @@ export class CommitTracker {
     this.windows.add(id, { offset, timeMs: commitMs, lag: null })
   }
 
-  committed(id: GroupPartition, committed: CommittedOffset, before: CommittedOffset | undefined): void {
-    this.replayed(id, committed)
+  committed(id: GroupPartition, commit: CommittedOffset, previousCommit: CommittedOffset | undefined): void {
+    this.replayed(id, commit)
     const window = this.windows.find(id)
     if (window === null) return
-    const first = this.#pending.get(window) ?? { fromOffset: before?.offset ?? null, atMs: this.#clock.monotonicMs() }
-    const advance = { id, fromOffset: first.fromOffset, toOffset: committed.offset, atMs: first.atMs }
-    const bounds = this.#pending.has(window) ? null : this.#backlogs.localBounds(id)
+    const firstCommit = this.#pendingAdvances.get(window) ?? {
+      fromOffset: previousCommit?.offset ?? null,
+      atMs: this.#clock.monotonicMs()
+    }
+    const advance = { id, fromOffset: firstCommit.fromOffset, toOffset: commit.offset, atMs: firstCommit.atMs }
+    const bounds = this.#pendingAdvances.has(window) ? null : this.#backlogs.localBounds(id)
     if (bounds !== null) return this.#evaluate(window, advance, bounds, 0)
-    this.#pending.set(window, advance)
+    this.#pendingAdvances.set(window, advance)
     this.#timer ??= this.#clock.after(BATCH_MS, () => void this.#flush())
   }
 
@@ -54,19 +57,26 @@ export class CommitTracker {
   }
 
   async #flush(): Promise<void> {
-    const pending = [...this.#pending]
-    this.#pending = new Map()
+    const advances = [...this.#pendingAdvances]
+    this.#pendingAdvances = new Map()
     this.#timer = null
-    const all = await this.#backlogs.bounds(pending.map(([, { id }]) => ({ topic: id.topic, partition: id.partition })))
+    const partitionBounds = await this.#backlogs.bounds(
+      advances.map(([, { id }]) => ({ topic: id.topic, partition: id.partition }))
+    )
     const nowMs = this.#clock.monotonicMs()
-    for (const [at, [window, advance]] of pending.entries()) {
-      const bounds = all[at]
+    for (const [at, [window, advance]] of advances.entries()) {
+      const bounds = partitionBounds[at]
       if (bounds) this.#evaluate(window, advance, bounds, nowMs - advance.atMs)
     }
   }
 
   /** `delayMs`: how long after the commit the bounds were read, at most. */
-  #evaluate(window: CommitWindow, { fromOffset, toOffset }: Advance, bounds: PartitionBounds, delayMs: number): void {
+  #evaluate(
+    window: CommitWindow,
+    { fromOffset, toOffset }: OffsetAdvance,
+    bounds: PartitionBounds,
+    delayMs: number
+  ): void {
     const { logStartOffset, endOffset, dataEndOffset, dayAgoStartOffset, lastDeletion } = bounds
     const isAllRead = dataEndOffset > 0 && toOffset >= dataEndOffset
     const lag = isAllRead ? 0 : lagOf({ committedOffset: toOffset, logStartOffset, endOffset })?.records
@@ -74,7 +84,7 @@ export class CommitTracker {
     if (fromOffset === null || fromOffset < dayAgoStartOffset) return
     const isDeletedSince = lastDeletion !== null && lastDeletion.agoMs < delayMs
     const startOffset = isDeletedSince ? lastDeletion.previousStartOffset : logStartOffset
-    const skipped = Math.min(startOffset, toOffset) - fromOffset
-    if (skipped > 0) window.noteSkipped(skipped, this.#clock.wallMs())
+    const skippedRecords = Math.min(startOffset, toOffset) - fromOffset
+    if (skippedRecords > 0) window.noteSkipped(skippedRecords, this.#clock.wallMs())
   }
 }

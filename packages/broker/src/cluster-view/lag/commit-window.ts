@@ -29,9 +29,9 @@ export class CommitWindow {
   /** A ring buffer of (offset, time, lag). A lag of NaN is unknown. */
   readonly #ring: Float64Array
   #count = 0
-  #next = 0
+  #writeIndex = 0
   #allReadMs = Number.NEGATIVE_INFINITY
-  #skipped = 0
+  #skippedRecords = 0
   #skippedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: CommitWindowOptions = COMMIT_WINDOW_DEFAULTS) {
@@ -47,41 +47,41 @@ export class CommitWindow {
    */
   add({ offset, timeMs, lag }: CommitSample): void {
     const { commitsMax, minDistanceMs } = this.#options
-    const last = (this.#next + commitsMax - 1) % commitsMax
-    const lastMs = this.#ring[last * FIELDS + 1] as number
-    const isSoon = this.#count > 0 && timeMs - lastMs < minDistanceMs
-    if (isSoon) {
-      const lastLag = this.#ring[last * FIELDS + 2] as number
-      this.#ring.set([offset, lastMs, smallerOf(lastLag, lag ?? Number.NaN)], last * FIELDS)
+    const lastIndex = (this.#writeIndex + commitsMax - 1) % commitsMax
+    const lastMs = this.#ring[lastIndex * FIELDS + 1] as number
+    const isWithinMinDistance = this.#count > 0 && timeMs - lastMs < minDistanceMs
+    if (isWithinMinDistance) {
+      const lastLag = this.#ring[lastIndex * FIELDS + 2] as number
+      this.#ring.set([offset, lastMs, smallerOf(lastLag, lag ?? Number.NaN)], lastIndex * FIELDS)
       return
     }
-    this.#ring.set([offset, timeMs, lag ?? Number.NaN], this.#next * FIELDS)
-    this.#next = (this.#next + 1) % commitsMax
+    this.#ring.set([offset, timeMs, lag ?? Number.NaN], this.#writeIndex * FIELDS)
+    this.#writeIndex = (this.#writeIndex + 1) % commitsMax
     this.#count = Math.min(commitsMax, this.#count + 1)
   }
 
   /** Adds the lag to the latest commit. False: `offset` is not the latest commit any more. */
   noteLag(offset: number, lag: number): boolean {
     const { commitsMax } = this.#options
-    const last = ((this.#next + commitsMax - 1) % commitsMax) * FIELDS
-    if (this.#count === 0 || this.#ring[last] !== offset) return false
-    this.#ring[last + 2] = smallerOf(this.#ring[last + 2] as number, lag)
+    const lastIndex = ((this.#writeIndex + commitsMax - 1) % commitsMax) * FIELDS
+    if (this.#count === 0 || this.#ring[lastIndex] !== offset) return false
+    this.#ring[lastIndex + 2] = smallerOf(this.#ring[lastIndex + 2] as number, lag)
     return true
   }
 
-  /** No readable record follows `offset` even now, so that commit had no lag, whatever the log end was. */
+  /** Records a lag of 0 for the commit at `offset`, because no consumable record follows that offset. */
   noteAllRead(offset: number, nowMs: number): void {
     if (this.noteLag(offset, 0)) this.#allReadMs = nowMs
   }
 
   /** The group has committed past records that were deleted before it read them. */
   noteSkipped(records: number, nowMs: number): void {
-    this.#skipped = this.skippedRecords(nowMs) + records
+    this.#skippedRecords = this.skippedRecords(nowMs) + records
     this.#skippedMs = nowMs
   }
 
   skippedRecords(nowMs: number): number {
-    return nowMs - this.#skippedMs < SKIPPED_MS ? this.#skipped : 0
+    return nowMs - this.#skippedMs < SKIPPED_MS ? this.#skippedRecords : 0
   }
 
   /** Time of the last `noteAllRead`; −Infinity: never. */
@@ -94,7 +94,7 @@ export class CommitWindow {
     const { commitsMax } = this.#options
     const commits: CommitSample[] = []
     for (let i = 0; i < this.#count; i++) {
-      const at = ((this.#next + commitsMax - this.#count + i) % commitsMax) * FIELDS
+      const at = ((this.#writeIndex + commitsMax - this.#count + i) % commitsMax) * FIELDS
       const lag = this.#ring[at + 2] as number
       const timeMs = this.#ring[at + 1] as number
       commits.push({ offset: this.#ring[at] as number, timeMs, lag: Number.isNaN(lag) ? null : lag })
@@ -119,13 +119,13 @@ export interface CommitWindowsOptions {
  * would hide the groups that have stopped committing, which matter most.
  */
 export class CommitWindows {
-  readonly #max: number
+  readonly #windowsMax: number
   readonly #options: CommitWindowOptions
   readonly #groups = new Map<string, Map<string, CommitWindow>>()
   #count = 0
 
   constructor({ windowsMax, window = COMMIT_WINDOW_DEFAULTS }: CommitWindowsOptions) {
-    this.#max = windowsMax
+    this.#windowsMax = windowsMax
     this.#options = window
   }
 
@@ -159,7 +159,7 @@ export class CommitWindows {
   }
 
   #create({ group, topic, partition }: GroupPartition): CommitWindow | null {
-    if (this.#count >= this.#max) return null
+    if (this.#count >= this.#windowsMax) return null
     const windows = this.#groups.get(group) ?? new Map<string, CommitWindow>()
     const window = new CommitWindow(this.#options)
     this.#groups.set(group, windows.set(keyOf(topic, partition), window))

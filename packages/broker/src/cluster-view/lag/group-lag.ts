@@ -20,7 +20,7 @@ import { LagSamples, trendOf } from './trend.ts'
 
 const SLICE_MS = 5
 /** The time budget keeps thousands of active groups from making a scrape time out. */
-const FULL: MeasureOptions = { withAges: true, budgetMs: 2_000 }
+const FULL_MEASUREMENT: MeasureOptions = { withAges: true, budgetMs: 2_000 }
 /** The cheap measurement that is taken every few seconds for the trend. */
 const RECORDS_ONLY: MeasureOptions = { withAges: false, budgetMs: 200 }
 /** Callers within this time share one result. */
@@ -28,7 +28,7 @@ const CACHE_MS = 1_000
 
 export interface GroupLagOptions {
   readonly shards: () => Iterable<GroupShard>
-  /** Null: another broker coordinates the group, or its shard is loading. */
+  /** Null if another broker coordinates the group, or its __consumer_offsets partition is still loading. */
   readonly shardOf: (groupId: string) => GroupShard | null
   readonly backlogs: ClusterBacklogs
   readonly clock: Clock
@@ -40,7 +40,7 @@ interface Snapshot {
   readonly pairs: readonly GroupOffset[]
 }
 
-interface Measured extends Snapshot {
+interface MeasuredGroup extends Snapshot {
   readonly backlogs: readonly (Backlog | null)[]
 }
 
@@ -57,7 +57,7 @@ export class GroupLag implements GroupListener {
   readonly #samples = new Map<string, LagSamples>()
   readonly #round: SharedResult<Round>
   /** The next round starts with this group, because the last round's budget ended there. */
-  #first: string | null = null
+  #firstGroupId: string | null = null
   #isSampling = false
 
   constructor(options: GroupLagOptions) {
@@ -69,11 +69,11 @@ export class GroupLag implements GroupListener {
 
   offsetStored(
     id: GroupPartition,
-    committed: CommittedOffset,
+    commit: CommittedOffset,
     { isLive, before }: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
   ): void {
-    if (isLive) this.#commits.committed(id, committed, before)
-    else this.#commits.replayed(id, committed)
+    if (isLive) this.#commits.committed(id, commit, before)
+    else this.#commits.replayed(id, commit)
   }
 
   offsetDeleted(id: GroupPartition): void {
@@ -99,7 +99,7 @@ export class GroupLag implements GroupListener {
     this.#commits.stop()
   }
 
-  /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */
+  /** The lag of the groups that this broker coordinates now. The values may be one second old. */
   async all(): Promise<readonly GroupLagView[]> {
     const { shards, views } = await this.#round.get()
     if (!Array.from(this.#options.shards()).every(shard => shards.has(shard))) {
@@ -112,7 +112,7 @@ export class GroupLag implements GroupListener {
 
   /** Null: this broker has no such group. */
   async one(groupId: string): Promise<GroupLagView | null> {
-    const [view = null] = await this.#viewsOf(await this.#measure([groupId], FULL))
+    const [view = null] = await this.#viewsOf(await this.#measure([groupId], FULL_MEASUREMENT))
     return this.#coordinates(groupId) ? view : null
   }
 
@@ -125,39 +125,39 @@ export class GroupLag implements GroupListener {
   async #computeRound(): Promise<Round> {
     const shards = new WeakSet(this.#options.shards())
     const ids = this.#groupIds()
-    const from = Math.max(0, this.#first === null ? 0 : ids.indexOf(this.#first))
-    const groups = await this.#measure([...ids.slice(from), ...ids.slice(0, from)], FULL)
+    const startIndex = Math.max(0, this.#firstGroupId === null ? 0 : ids.indexOf(this.#firstGroupId))
+    const groups = await this.#measure([...ids.slice(startIndex), ...ids.slice(0, startIndex)], FULL_MEASUREMENT)
     const firstEstimated = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
     // A group that is too large for one round must not starve the others.
-    this.#first = groups[firstEstimated === 0 ? 1 : firstEstimated]?.group.groupId ?? null
+    this.#firstGroupId = groups[firstEstimated === 0 ? 1 : firstEstimated]?.group.groupId ?? null
     return { shards, views: await this.#viewsOf(groups) }
   }
 
-  async #measure(groupIds: readonly string[], options: MeasureOptions): Promise<Measured[]> {
+  async #measure(groupIds: readonly string[], options: MeasureOptions): Promise<MeasuredGroup[]> {
     const { clock, backlogs } = this.#options
     const groups = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
     const queries = groups.flatMap(({ pairs }) =>
       pairs.map(({ group, topic, partition, committedOffset }) => ({ group, topic, partition, committedOffset }))
     )
-    const all = await backlogs.measure(queries, options)
+    const partitionBacklogs = await backlogs.measure(queries, options)
     let end = 0
-    return groups.map(each => ({ ...each, backlogs: all.slice(end, (end += each.pairs.length)) }))
+    return groups.map(each => ({ ...each, backlogs: partitionBacklogs.slice(end, (end += each.pairs.length)) }))
   }
 
   *#snapshotSteps(groupIds: readonly string[]): Generator<void, Snapshot[]> {
     const groups: Snapshot[] = []
     for (const group of groupIds) {
       const shard = this.#options.shardOf(group)
-      const found = shard?.find(group)
+      const groupState = shard?.find(group)
       // A share group has no committed offsets, so a lag of 0 would be wrong.
-      if (shard === null || found === undefined || found.type === 'share') continue
+      if (shard === null || groupState === undefined || groupState.type === 'share') continue
       const pairs: GroupOffset[] = []
       for (const [topic, offsets] of shard.store.of(group)) {
         for (const [partition, { offset: committedOffset, metadata, commitMs }] of offsets) {
           pairs.push({ group, topic, partition, committedOffset, metadata, commitMs })
         }
       }
-      const { groupId, type, stateName, protocolName, protocolTypeName, members } = found
+      const { groupId, type, stateName, protocolName, protocolTypeName, members } = groupState
       groups.push({
         group: { groupId, type, stateName, protocolName, protocolTypeName },
         memberCount: members.size,
@@ -168,16 +168,16 @@ export class GroupLag implements GroupListener {
     return groups
   }
 
-  #viewsOf(groups: readonly Measured[]): Promise<GroupLagView[]> {
+  #viewsOf(groups: readonly MeasuredGroup[]): Promise<GroupLagView[]> {
     return slicedResult(this.#options.clock, this.#viewSteps(groups), SLICE_MS)
   }
 
-  *#viewSteps(groups: readonly Measured[]): Generator<void, GroupLagView[]> {
+  *#viewSteps(groups: readonly MeasuredGroup[]): Generator<void, GroupLagView[]> {
     const views: GroupLagView[] = []
     for (const { group, memberCount, pairs, backlogs } of groups) {
       const partitions: PartitionLagView[] = []
-      for (const [at, pair] of pairs.entries()) {
-        partitions.push(this.#viewOf(pair, backlogs[at] ?? null))
+      for (const [at, groupOffset] of pairs.entries()) {
+        partitions.push(this.#viewOf(groupOffset, backlogs[at] ?? null))
         yield
       }
       const trend = trendOf(this.#samples.get(group.groupId)?.samples() ?? [])
@@ -186,21 +186,21 @@ export class GroupLag implements GroupListener {
     return views
   }
 
-  #viewOf(pair: GroupOffset, backlog: Backlog | null): PartitionLagView {
-    if (!this.#options.backlogs.exists(pair)) return deletedLag(pair)
-    const [window, nowMs] = [this.#commits.windows.find(pair), this.#options.clock.wallMs()]
-    if (backlog !== null) noteIfAllRead(pair, backlog, window, nowMs)
-    return partitionLag(pair, backlog, window, nowMs)
+  #viewOf(groupOffset: GroupOffset, backlog: Backlog | null): PartitionLagView {
+    if (!this.#options.backlogs.exists(groupOffset)) return deletedLag(groupOffset)
+    const [window, nowMs] = [this.#commits.windows.find(groupOffset), this.#options.clock.wallMs()]
+    if (backlog !== null) noteIfAllRead(groupOffset, backlog, window, nowMs)
+    return partitionLag(groupOffset, backlog, window, nowMs)
   }
 
-  *#sampleSteps(groups: readonly Measured[]): Generator<void, void> {
+  *#sampleSteps(groups: readonly MeasuredGroup[]): Generator<void, void> {
     const timeMs = this.#options.clock.wallMs()
     for (const { group, pairs, backlogs } of groups) {
       let lag = 0
-      for (const [at, pair] of pairs.entries()) {
+      for (const [at, groupOffset] of pairs.entries()) {
         const backlog = backlogs[at]
-        if (backlog) noteIfAllRead(pair, backlog, this.#commits.windows.find(pair), timeMs)
-        lag += backlog?.records ?? (this.#options.backlogs.exists(pair) ? Number.NaN : 0)
+        if (backlog) noteIfAllRead(groupOffset, backlog, this.#commits.windows.find(groupOffset), timeMs)
+        lag += backlog?.records ?? (this.#options.backlogs.exists(groupOffset) ? Number.NaN : 0)
       }
       if (!Number.isNaN(lag)) this.#samplesOf(group.groupId).add({ timeMs, lag })
       yield

@@ -89,7 +89,7 @@ const NO_BACKLOG = {
   status: 'OK'
 } as const
 
-const UNKNOWN = {
+const UNKNOWN_LAG = {
   ...NO_BACKLOG,
   lag: null,
   hiddenOffsets: null,
@@ -100,24 +100,24 @@ const UNKNOWN = {
   status: null
 } as const
 
-/** The partition was deleted, and the offset is about to be. */
-export function deletedLag(pair: GroupOffset): PartitionLagView {
-  return { ...pair, ...NO_BACKLOG }
+/** The lag of a deleted partition, whose committed offset is about to be deleted too. */
+export function deletedLag(groupOffset: GroupOffset): PartitionLagView {
+  return { ...groupOffset, ...NO_BACKLOG }
 }
 
 export function partitionLag(
-  pair: GroupOffset,
+  groupOffset: GroupOffset,
   backlog: Backlog | null,
   window: CommitWindow | null,
   nowMs: number
 ): PartitionLagView {
-  if (backlog === null) return { ...pair, ...UNKNOWN }
-  const { group, topic, partition, committedOffset, metadata, commitMs } = pair
+  if (backlog === null) return { ...groupOffset, ...UNKNOWN_LAG }
+  const { group, topic, partition, committedOffset, metadata, commitMs } = groupOffset
   const { logStartOffset, endOffset, records, isHeldBack } = backlog
   const offsets = lagOf({ committedOffset, logStartOffset, endOffset })
-  if (offsets === null) return { ...pair, ...NO_BACKLOG, logStartOffset, endOffset }
+  if (offsets === null) return { ...groupOffset, ...NO_BACKLOG, logStartOffset, endOffset }
   const isOldLoss = offsets.lostRecords > 0 && committedOffset < backlog.dayAgoStartOffset
-  // No spread: adding fields to a copy takes V8's slow path, for every pair in every round.
+  // Avoid object spread: adding fields to a copy is slow in V8, and this runs for every committed offset.
   return {
     group,
     topic,
@@ -140,20 +140,25 @@ export function partitionLag(
 }
 
 /** With transactions, offsets alone cannot show that a group has read everything that it could. */
-export function noteIfAllRead(pair: GroupOffset, backlog: Backlog, window: CommitWindow | null, nowMs: number): void {
+export function noteIfAllRead(
+  groupOffset: GroupOffset,
+  backlog: Backlog,
+  window: CommitWindow | null,
+  nowMs: number
+): void {
   if (backlog.hasTransactions && (backlog.records === 0 || backlog.isHeldBack)) {
-    window?.noteAllRead(pair.committedOffset, nowMs)
+    window?.noteAllRead(groupOffset.committedOffset, nowMs)
   }
 }
 
 function statusIn(window: CommitWindow, backlog: Backlog, nowMs: number): LagStatus {
   const commits = window.commits()
-  const last = commits.at(-1)
-  if (last === undefined) return 'OK'
+  const lastCommit = commits.at(-1)
+  if (lastCommit === undefined) return 'OK'
   // Burrow's window has no width at the first commit, so every new group would count as stopped.
-  const widthMs = last.timeMs - (commits[0] ?? last).timeMs
-  if (widthMs < WINDOW_WIDTH_MS && nowMs - last.timeMs < WINDOW_WIDTH_MS) return 'OK'
-  const recentEndOffset = window.allReadMs >= nowMs - RECENT_MS ? last.offset : backlog.recentEndOffset
+  const widthMs = lastCommit.timeMs - (commits[0] ?? lastCommit).timeMs
+  if (widthMs < WINDOW_WIDTH_MS && nowMs - lastCommit.timeMs < WINDOW_WIDTH_MS) return 'OK'
+  const recentEndOffset = window.allReadMs >= nowMs - RECENT_MS ? lastCommit.offset : backlog.recentEndOffset
   const status = statusOf({ commits, recentEndOffsets: [recentEndOffset], currentLag: backlog.records, nowMs })
   // A group that waits for an open transaction has nothing to commit.
   return backlog.isHeldBack && (status === 'STOP' || status === 'STALL') ? 'OK' : status

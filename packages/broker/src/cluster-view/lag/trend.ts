@@ -19,28 +19,28 @@ export interface Trend {
 
 /** A ring buffer of one group's recent lag samples. */
 export class LagSamples {
-  readonly #max: number
+  readonly #capacity: number
   readonly #ring: Float64Array
   #count = 0
-  #next = 0
+  #writeIndex = 0
 
   /** `samplesMax`: at least 2; 16 bytes each. */
   constructor(samplesMax = 20) {
     if (samplesMax < 2) throw new RangeError(`samplesMax must be at least 2, got ${samplesMax}`)
-    this.#max = samplesMax
+    this.#capacity = samplesMax
     this.#ring = new Float64Array(samplesMax * FIELDS)
   }
 
   add({ timeMs, lag }: LagSample): void {
-    this.#ring.set([timeMs, lag], this.#next * FIELDS)
-    this.#next = (this.#next + 1) % this.#max
-    this.#count = Math.min(this.#max, this.#count + 1)
+    this.#ring.set([timeMs, lag], this.#writeIndex * FIELDS)
+    this.#writeIndex = (this.#writeIndex + 1) % this.#capacity
+    this.#count = Math.min(this.#capacity, this.#count + 1)
   }
 
   /** The samples, oldest first. */
   samples(): LagSample[] {
     return Array.from({ length: this.#count }, (_, i) => {
-      const at = ((this.#next + this.#max - this.#count + i) % this.#max) * FIELDS
+      const at = ((this.#writeIndex + this.#capacity - this.#count + i) % this.#capacity) * FIELDS
       return { timeMs: this.#ring[at] as number, lag: this.#ring[at + 1] as number }
     })
   }
@@ -54,22 +54,23 @@ export class LagSamples {
 export function trendOf(samples: readonly LagSample[]): Trend | null {
   const meanMs = mean(samples.map(({ timeMs }) => timeMs))
   const meanLag = mean(samples.map(({ lag }) => lag))
-  let spread = 0
+  let timeSumOfSquares = 0
   let covariance = 0
   for (const { timeMs, lag } of samples) {
-    spread += (timeMs - meanMs) ** 2
+    timeSumOfSquares += (timeMs - meanMs) ** 2
     covariance += (timeMs - meanMs) * (lag - meanLag)
   }
-  if (spread === 0) return null
-  const perMs = covariance / spread
-  let scatter = 0
-  for (const { timeMs, lag } of samples) scatter += (lag - meanLag - perMs * (timeMs - meanMs)) ** 2
+  if (timeSumOfSquares === 0) return null
+  const slope = covariance / timeSumOfSquares
+  let residualSumOfSquares = 0
+  for (const { timeMs, lag } of samples) residualSumOfSquares += (lag - meanLag - slope * (timeMs - meanMs)) ** 2
   // The standard error needs at least three samples.
-  const error = samples.length > 2 ? Math.sqrt(scatter / (samples.length - 2) / spread) : 0
+  const standardError =
+    samples.length > 2 ? Math.sqrt(residualSumOfSquares / (samples.length - 2) / timeSumOfSquares) : 0
   const times = samples.map(({ timeMs }) => timeMs)
-  const change = perMs * (Math.max(...times) - Math.min(...times))
-  const isSteady = Math.abs(change) < 1 || Math.abs(perMs) <= STANDARD_ERRORS_MIN * error
-  return { recordsPerSecond: perMs * 1000, direction: isSteady ? 'steady' : perMs > 0 ? 'growing' : 'shrinking' }
+  const change = slope * (Math.max(...times) - Math.min(...times))
+  const isSteady = Math.abs(change) < 1 || Math.abs(slope) <= STANDARD_ERRORS_MIN * standardError
+  return { recordsPerSecond: slope * 1000, direction: isSteady ? 'steady' : slope > 0 ? 'growing' : 'shrinking' }
 }
 
 function mean(values: readonly number[]): number {

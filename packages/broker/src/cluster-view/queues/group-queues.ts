@@ -6,7 +6,7 @@ import { BrokerCalls, type BrokerCallsOptions, fromLeaders } from '../broker-cal
 import type { QueueQuery } from './leader-queues.ts'
 import type { QueueDetails, QueueMeasure, QueueSetting, QueueView } from './queue-view.ts'
 
-/** Below the timeout of the cluster view, so that a hung leader costs only its own partitions. */
+/** Shorter than the cluster view's timeout, so that a hung leader makes only its own partitions unknown. */
 const TIMEOUT_MS = 2_500
 /** Callers within this time share one result. */
 const CACHE_MS = 1_000
@@ -19,7 +19,7 @@ export interface QueueServices {
 export interface GroupQueuesOptions extends Omit<BrokerCallsOptions<QueueServices>, 'timeoutMs'> {
   readonly image: Pick<MetadataImage, 'topicByName' | 'topicById'>
   readonly shards: () => Iterable<GroupShard>
-  /** Null: another broker coordinates the group, or its shard is loading. */
+  /** Null if another broker coordinates the group, or its __consumer_offsets partition is still loading. */
   readonly shardOf: (groupId: string) => GroupShard | null
   readonly settingsOf: (groupId: string) => readonly QueueSetting[]
 }
@@ -45,7 +45,7 @@ export class GroupQueues {
     this.#round = new SharedResult({ clock: options.clock, ttlMs: CACHE_MS, compute: () => this.#computeRound() })
   }
 
-  /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */
+  /** The share groups that this broker coordinates now. The values may be one second old. */
   async all(): Promise<readonly QueueView[]> {
     const { shards, views } = await this.#round.get()
     if (Array.from(this.#options.shards()).every(shard => shards.has(shard)))
@@ -75,12 +75,18 @@ export class GroupQueues {
   async #measure(groupIds: readonly string[]): Promise<QueueView[]> {
     const { clock, image } = this.#options
     const groups = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
-    const all = groups.flatMap(({ queries }) => queries)
-    const measures = await fromLeaders(image, all, (leader, page) => this.#brokers.call(leader, 'measureQueues', page))
-    let next = 0
+    const allQueries = groups.flatMap(({ queries }) => queries)
+    const measures = await fromLeaders(image, allQueries, (leader, page) =>
+      this.#brokers.call(leader, 'measureQueues', page)
+    )
+    let measureIndex = 0
     return groups.map(({ queries, ...group }) => ({
       ...group,
-      partitions: queries.map(({ topic, partition }) => ({ topic, partition, measure: measures[next++] ?? null }))
+      partitions: queries.map(({ topic, partition }) => ({
+        topic,
+        partition,
+        measure: measures[measureIndex++] ?? null
+      }))
     }))
   }
 
@@ -109,12 +115,12 @@ export class GroupQueues {
 
 const QUEUE_SETTING = /^(share|errors\.deadletterqueue)\./
 
-/** The group's effective configs that concern queues. `own` has the group's overrides. */
+/** The group's effective share group and dead-letter queue configs. */
 export function queueSettings(
   configs: readonly { readonly name: string; readonly value: string | null }[],
-  own: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): QueueSetting[] {
   return configs
     .filter(({ name }) => QUEUE_SETTING.test(name))
-    .map(({ name, value }) => ({ name, value: value ?? '', isOwn: own.has(name) }))
+    .map(({ name, value }) => ({ name, value: value ?? '', isOwn: overrides.has(name) }))
 }

@@ -29,7 +29,7 @@ export interface LeaderQueuesOptions {
   readonly totals: (name: SharePartitionName) => JobTotals
 }
 
-interface Loaded {
+interface LoadedPartition {
   readonly query: QueueQuery
   readonly stats: SharePartitionStats
   readonly settings: ShareGroupSettings
@@ -45,39 +45,39 @@ export class LeaderQueues {
   /** One result for each query; null where this broker is not the leader or cannot load the share partition. */
   async measure(queries: readonly QueueQuery[]): Promise<(QueueMeasure | null)[]> {
     const { backlogs, clock } = this.#options
-    const loaded = await this.#load(queries)
-    const unread = loaded.map(each => backlogQuery(each, each.stats.nextOffset))
-    const unstable = loaded.map(each => backlogQuery(each, this.#unstableOffset(each)))
-    const [tails, held] = await Promise.all([
-      backlogs.measure(unread, { withAges: true, budgetMs: BUDGET_MS }),
-      backlogs.measure(unstable, { withAges: false, budgetMs: BUDGET_MS })
+    const partitions = await this.#load(queries)
+    const unreadQueries = partitions.map(each => backlogQuery(each, each.stats.nextOffset))
+    const unstableQueries = partitions.map(each => backlogQuery(each, this.#unstableOffset(each)))
+    const [tails, unstableBacklogs] = await Promise.all([
+      backlogs.measure(unreadQueries, { withAges: true, budgetMs: BUDGET_MS }),
+      backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
     ])
     const measures = new Map<QueueQuery, QueueMeasure>()
     const pause = timeSlicer(clock, SLICE_MS)
-    for (const [at, each] of loaded.entries()) {
-      const [tail, behindTransaction] = [tails[at], held[at]]
-      if (tail && behindTransaction) measures.set(each.query, this.#combine(each, tail, behindTransaction.records))
+    for (const [at, each] of partitions.entries()) {
+      const [tail, unstableBacklog] = [tails[at], unstableBacklogs[at]]
+      if (tail && unstableBacklog) measures.set(each.query, this.#combine(each, tail, unstableBacklog.records))
       await pause()
     }
     return queries.map(query => measures.get(query) ?? null)
   }
 
   /** The share partitions that are loaded in time. */
-  async #load(queries: readonly QueueQuery[]): Promise<Loaded[]> {
+  async #load(queries: readonly QueueQuery[]): Promise<LoadedPartition[]> {
     const { clock } = this.#options
     const timeout = Promise.withResolvers<null>()
     const timer = clock.after(LOAD_MS, () => timeout.resolve(null))
     const pause = timeSlicer(clock, SLICE_MS)
-    const loads: Promise<Loaded | null>[] = []
+    const loads: Promise<LoadedPartition | null>[] = []
     for (const query of queries) {
       loads.push(Promise.race([this.#loadOne(query), timeout.promise]))
       await pause()
     }
-    const loaded = await Promise.all(loads).finally(() => timer.cancel())
-    return loaded.filter(each => each !== null)
+    const partitions = await Promise.all(loads).finally(() => timer.cancel())
+    return partitions.filter(each => each !== null)
   }
 
-  async #loadOne(query: QueueQuery): Promise<Loaded | null> {
+  async #loadOne(query: QueueQuery): Promise<LoadedPartition | null> {
     const { group: groupId, topicId, partition, ownerId } = query
     const { shares } = this.#options
     try {
@@ -90,18 +90,18 @@ export class LeaderQueues {
   }
 
   /** The first unread offset that an open transaction holds back; Infinity: none is held back. */
-  #unstableOffset({ query, stats, settings }: Loaded): number {
+  #unstableOffset({ query, stats, settings }: LoadedPartition): number {
     const offset = settings.isReadCommitted ? this.#options.backlogs.lastStableOffset(query) : null
     return Math.max(stats.nextOffset, offset ?? Number.POSITIVE_INFINITY)
   }
 
-  #combine({ query, stats, settings }: Loaded, tail: Backlog, heldRecords: number): QueueMeasure {
+  #combine({ query, stats, settings }: LoadedPartition, tail: Backlog, heldRecords: number): QueueMeasure {
     const { backlogs, totals } = this.#options
     const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
-    const held = stats.isFull ? tail.records : Math.min(heldRecords, tail.records)
+    const blockedRecords = stats.isFull ? tail.records : Math.min(heldRecords, tail.records)
     // An unread record may be delayed, so its timestamp is not its age. `stats` reads ahead to the jobs that are due.
     const tailSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : tail.lagSeconds
-    const [ready, blocked] = [stats.ready + tail.records - held, stats.blockedByKey + held]
+    const [ready, blocked] = [stats.ready + tail.records - blockedRecords, stats.blockedByKey + blockedRecords]
     return {
       startOffset,
       endOffset: tail.endOffset,
@@ -113,6 +113,6 @@ export class LeaderQueues {
   }
 }
 
-function backlogQuery({ query: { group, topic, partition }, settings }: Loaded, offset: number): BacklogQuery {
+function backlogQuery({ query: { group, topic, partition }, settings }: LoadedPartition, offset: number): BacklogQuery {
   return { group, topic, partition, committedOffset: offset, withAborted: !settings.isReadCommitted }
 }

@@ -103,25 +103,25 @@ export function queueSum(partitions: readonly QueuePartitionView[], hiddenPartit
   const measures = partitions.flatMap(({ measure }) => measure ?? [])
   const unknownPartitions = partitions.length - measures.length + hiddenPartitions
   const isKnown = unknownPartitions === 0
-  const jobs = measures.reduce((sum, each) => added(sum, each.jobs), NO_JOBS)
+  const jobs = measures.reduce((sum, each) => addCounts(sum, each.jobs), NO_JOBS)
   const knownBacklog = Object.values(jobs).reduce((sum, count) => sum + count, 0)
-  const ageSeconds = measures.reduce((most, each) => Math.max(most, each.oldestAgeSeconds ?? 0), 0)
+  const ageSeconds = measures.reduce((max, each) => Math.max(max, each.oldestAgeSeconds ?? 0), 0)
   const never = Number.POSITIVE_INFINITY
-  const headroomSeconds = measures.reduce((least, each) => Math.min(least, each.headroomSeconds ?? never), never)
+  const headroomSeconds = measures.reduce((min, each) => Math.min(min, each.headroomSeconds ?? never), never)
   const allHave = (key: keyof QueueMeasure): boolean => isKnown && measures.every(each => each[key] !== null)
   return {
     jobs: isKnown ? jobs : null,
     backlog: isKnown ? knownBacklog : null,
     knownBacklog,
     runnable: isKnown ? jobs.ready + jobs.inFlight : null,
-    totals: isKnown ? measures.reduce((sum, each) => added(sum, each.totals), NO_TOTALS) : null,
+    totals: isKnown ? measures.reduce((sum, each) => addCounts(sum, each.totals), NO_TOTALS) : null,
     oldestAgeSeconds: allHave('oldestAgeSeconds') ? ageSeconds : null,
     headroomSeconds: allHave('headroomSeconds') || headroomSeconds < never ? headroomSeconds : null,
     unknownPartitions
   }
 }
 
-function added<Counts extends Record<keyof Counts, number>>(a: Counts, b: Counts): Counts {
+function addCounts<Counts extends Record<keyof Counts, number>>(a: Counts, b: Counts): Counts {
   const sum: Record<keyof Counts, number> = { ...a }
   for (const key in a) sum[key] += b[key]
   return sum as Counts
