@@ -55,5 +55,6 @@ function addReleasedMethods({ cluster, coordinators, diskWatch, partitions, peer
 }
 
 function alias<T extends object>(target: T, currentNames: Readonly<Record<string, keyof T>>): void {
-  for (const [released, current] of Object.entries(currentNames)) Object.assign(target, { [released]: target[current] })
+  for (const [releasedName, currentName] of Object.entries(currentNames))
+    Object.assign(target, { [releasedName]: target[currentName] })
 }

@@ -16,7 +16,7 @@ export interface LocalAdmin {
   readonly registeredBrokerCount: () => number
 }
 
-/** The audit log attributes the changes to this principal. No client can have its type. */
+/** The audit log attributes the changes to this principal. No client can have the principal type `Broker`. */
 const SESSION = { principal: 'Broker:apply', host: '127.0.0.1', listener: 'LOCAL', isUnrestricted: true }
 
 export function localAdmin({ parts, schemas }: Broker, clock: Clock, log: Log): LocalAdmin {

@@ -71,20 +71,20 @@ export async function runBroker(options: RunOptions): Promise<number> {
   let log: Log | null = null
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
-    const configured = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
+    const baseConfig = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
     const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
-    const config = await identified(configured, {
+    const config = await identified(baseConfig, {
       disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
-      log: () => createPinoLog({ ...logOptions(configured, errors), clusterId: () => null }).log,
+      log: () => createPinoLog({ ...logOptions(baseConfig, errors), clusterId: () => null }).log,
       cancelled: stopRequested
-    }).catch((error: unknown) => reportStartFailure(error, configured, errors))
+    }).catch((error: unknown) => reportStartFailure(error, baseConfig, errors))
     if (typeof config === 'number') return config
     if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
-    const created = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
-    log = created.log
-    return await serve(created, { ...options, stopRequested, output, errors })
+    const instance = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
+    log = instance.log
+    return await serve(instance, { ...options, stopRequested, output, errors })
   } catch (error) {
     if (!(error instanceof ConfigErrors)) throw error
     errors.write(`${error.message}\n`)
@@ -118,9 +118,9 @@ async function serve(
   } catch (error) {
     return reportStartFailure(error, config, errors)
   }
-  const ended = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), removed])
+  const stopCause = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), removed])
   await broker.stop()
-  return ended instanceof Error ? ExitCode.failed : ExitCode.ok
+  return stopCause instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
 /** Prints why startup failed, and returns the exit code. */
@@ -222,9 +222,9 @@ function warnOfNoDirectoryFsync({ logDirs }: Addresses, log: Log): void {
 function readyLine({ kafka, admin, logDirs }: Addresses): string {
   const text = ({ host, port }: { host: string; port: number }): string =>
     host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-  const where = admin === null ? 'admin port off' : `admin ${admin.isTls ? 'https' : 'http'}://${text(admin)}`
-  const data = logDirs.map(({ path: configured, isNew }) => `${path.resolve(configured)}${isNew ? ' (new)' : ''}`)
-  return `streambus ready: kafka ${kafka.map(text).join(', ')}, data in ${data.join(', ')}, ${where}`
+  const adminText = admin === null ? 'admin port off' : `admin ${admin.isTls ? 'https' : 'http'}://${text(admin)}`
+  const data = logDirs.map(({ path: dirPath, isNew }) => `${path.resolve(dirPath)}${isNew ? ' (new)' : ''}`)
+  return `streambus ready: kafka ${kafka.map(text).join(', ')}, data in ${data.join(', ')}, ${adminText}`
 }
 
 function packageVersion(): string {

@@ -37,11 +37,11 @@ import { beginsTransaction, TransactionStart, type TransactionVerifier } from '.
 
 const TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_PER_CLOCK_READING = 32
-/** Maximum bytes of records copied to wait for the next turn; any excess is appended immediately. */
+/** Maximum record bytes that are copied for a later event loop turn. Any excess is appended immediately. */
 const POSTPONED_BYTES_MAX = 8 * 1024 * 1024
 const LEADER_HINT_SINCE = 10
 const ABORTABLE_SINCE = 11
-const CONCURRENT_SINCE = 12
+const CONCURRENT_TRANSACTIONS_SINCE = 12
 const TOPIC_ID_SINCE = 13
 const ACKS_ALL = -1
 const NO_RECORDS = Buffer.alloc(0)
@@ -97,7 +97,7 @@ class ProduceCall {
   readonly #transactionalId: string | null
   readonly #context: ProduceContext
   readonly #seenPartitions = new Set<string>()
-  readonly #postponed: (() => void)[] = []
+  readonly #postponedAppends: (() => void)[] = []
   #postponedBytes = 0
   #turnEndsMs = -1
   #transactionStart: TransactionStart | null = null
@@ -118,7 +118,7 @@ class ProduceCall {
 
   run(topics: ProduceRequest['topicData']): Response | Promise<Response> {
     const responses = topics.map(topic => this.#produceTopic(topic))
-    if (this.#postponed.length > 0) this.#schedulePostponed()
+    if (this.#postponedAppends.length > 0) this.#schedulePostponed()
     if (this.#pendingCount === 0) return this.#respond(responses)
     return new Promise((resolve, reject) => {
       this.#onBug = reject
@@ -269,25 +269,25 @@ class ProduceCall {
   }
 
   /** Completes the response of an appended batch: immediately, or with acks=all once the batch is committed. */
-  #acknowledge(leader: Leadership, appended: Appended, response: PartitionResponse): void {
-    response.baseOffset = appended.baseOffset
-    response.logAppendTimeMs = appended.logAppendTimeMs
+  #acknowledge(leader: Leadership, appendResult: Appended, response: PartitionResponse): void {
+    response.baseOffset = appendResult.baseOffset
+    response.logAppendTimeMs = appendResult.logAppendTimeMs
     response.logStartOffset = leader.replica.clientLogStart
-    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appended, response)
-    response.errorCode = successCodeOf(appended)
-    leader.commitLater(appended)
+    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appendResult, response)
+    response.errorCode = successCodeOf(appendResult)
+    leader.commitLater(appendResult)
     leader.replica.probe.produceResponded(response.errorCode)
   }
 
-  #waitForCommit(leader: Leadership, appended: Appended, response: PartitionResponse): void {
+  #waitForCommit(leader: Leadership, appendResult: Appended, response: PartitionResponse): void {
     const complete = (errorCode: number): void => {
       response.errorCode = errorCode
       leader.replica.probe.produceResponded(errorCode)
       this.#endWait()
     }
     this.#beginWait()
-    leader.whenCommitted(appended, this.#timeoutMs, {
-      committed: () => complete(successCodeOf(appended)),
+    leader.whenCommitted(appendResult, this.#timeoutMs, {
+      committed: () => complete(successCodeOf(appendResult)),
       failed: error => {
         response.baseOffset = -1
         this.#hasFailedCommit = true
@@ -326,8 +326,8 @@ class ProduceCall {
   }
 
   /** Rejects a batch whose append has thrown, and counts its bytes as rejected. */
-  #rejectBatch(response: PartitionResponse, thrown: unknown, replica: Replica, batch: Buffer): void {
-    const error = appendErrorOf(thrown, this.#context.apiVersion)
+  #rejectBatch(response: PartitionResponse, thrownError: unknown, replica: Replica, batch: Buffer): void {
+    const error = appendErrorOf(thrownError, this.#context.apiVersion)
     replica.probe.rejected(errorByCode(error.errorCode).name, batch.length)
     this.#reject(response, error, replica)
   }
@@ -335,7 +335,7 @@ class ProduceCall {
   /** Whether the request has used its time slice, so that this partition waits for a later event loop turn. */
   #mustPostpone(records: Buffer): boolean {
     if (this.#postponedBytes + records.length > POSTPONED_BYTES_MAX) return false
-    if (this.#postponed.length > 0) return true
+    if (this.#postponedAppends.length > 0) return true
     if ((this.#seenPartitions.size + 1) % PARTITIONS_PER_CLOCK_READING !== 0) return false
     const nowMs = this.#services.clock.monotonicMs()
     if (this.#turnEndsMs < 0) this.#turnEndsMs = nowMs + TURN_MS
@@ -346,15 +346,15 @@ class ProduceCall {
   #postpone(topic: string, records: Buffer, response: PartitionResponse): void {
     const copy = Buffer.from(records)
     this.#postponedBytes += copy.length
-    this.#postponed.push(() => this.#producePartition(topic, copy, response))
+    this.#postponedAppends.push(() => this.#producePartition(topic, copy, response))
   }
 
   /** Produces the postponed partitions from the next turn on. The connection's later requests wait for them. */
   #schedulePostponed(): void {
     const { clock } = this.#services
-    const postponed = this.#postponed
+    const postponedAppends = this.#postponedAppends
     function* steps(): Generator<void, void> {
-      for (const produce of postponed) yield produce()
+      for (const produce of postponedAppends) yield produce()
     }
     this.#context.holdBack()
     this.#beginWait()
@@ -414,7 +414,7 @@ function appendErrorOf(error: unknown, apiVersion: number): PartitionError {
 /** Maps a coordinator's error to one that this Produce version allows. Every producer retries NOT_ENOUGH_REPLICAS. */
 function produceErrorOf(error: ErrorName, apiVersion: number): ErrorName {
   if (error === 'INVALID_TXN_STATE' && apiVersion >= ABORTABLE_SINCE) return 'TRANSACTION_ABORTABLE'
-  if (error === 'CONCURRENT_TRANSACTIONS' && apiVersion >= CONCURRENT_SINCE) return error
+  if (error === 'CONCURRENT_TRANSACTIONS' && apiVersion >= CONCURRENT_TRANSACTIONS_SINCE) return error
   if (error === 'PRODUCER_FENCED') return 'INVALID_PRODUCER_EPOCH'
   const isFinal = error === 'INVALID_TXN_STATE' || error === 'INVALID_PRODUCER_ID_MAPPING'
   return isFinal ? error : 'NOT_ENOUGH_REPLICAS'

@@ -30,9 +30,9 @@ const START_TIMESTAMPS: ReadonlySet<number> = new Set([
   LATEST_TIERED,
   EARLIEST_PENDING_UPLOAD
 ])
-/** The longest wait for a commit. It is below every client's timeout, and is the default if a request has none. */
+/** The default and maximum wait for a commit. It is shorter than every client's request timeout. */
 const WAIT_MS_MAX = 5_000
-/** How long a start offset waits for the remote index that has its leader epoch. */
+/** How long a start offset lookup waits to download the remote index that contains its leader epoch. */
 const EPOCH_WAIT_MS = 500
 const REMOTE_WAIT_MS_MAX = 300_000
 const PARTITIONS_PER_STEP = 32
@@ -65,18 +65,18 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
   // Producers on the same connection do not wait for an fsync that only this response needs.
   return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
     const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
-    const ends = request.topics.flatMap(({ name, partitions: parts }) =>
-      parts
-        .filter(part => !START_TIMESTAMPS.has(part.timestamp))
-        .map(part => partitions.leader(name, part.partitionIndex))
+    const endOffsetLeaders = request.topics.flatMap(({ name, partitions: partitionRequests }) =>
+      partitionRequests
+        .filter(partition => !START_TIMESTAMPS.has(partition.timestamp))
+        .map(partition => partitions.leader(name, partition.partitionIndex))
     )
     const { timeoutMs, replicaId } = request
     const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
-    const late = untilAllCommitted(
-      ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
+    const commitWait = untilAllCommitted(
+      endOffsetLeaders.filter(leader => typeof leader !== 'string').filter(leader => !leader.isUnderMinIsr),
       waitMs
     )
-    const respond = (unsynced: ReadonlySet<Leadership>) => {
+    const respond = (uncommittedLeaders: ReadonlySet<Leadership>) => {
       const lookup: Lookup = {
         apiVersion,
         access,
@@ -84,7 +84,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
         replicaId,
         timeoutMs,
         needsRemoteEpochs: apiVersion >= LEADER_EPOCH_SINCE,
-        late: unsynced,
+        late: uncommittedLeaders,
         unconfirmed: [],
         downloads: []
       }
@@ -92,7 +92,7 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
       const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
       return isFinal ? response : completeResponse(response, lookup)
     }
-    return late === null ? respond(NO_PARTITIONS) : late.then(respond)
+    return commitWait === null ? respond(NO_PARTITIONS) : commitWait.then(respond)
   })
 }
 
@@ -106,14 +106,14 @@ interface Lookup {
   readonly needsRemoteEpochs: boolean
   /** The partitions whose appended records were not committed in time. */
   readonly late: ReadonlySet<Leadership>
-  /** Collects the searches by timestamp that found no record: a newer leader may have one. */
+  /** Responses to timestamp searches that found no record. A newer leader may have a matching record. */
   readonly unconfirmed: UnconfirmedResponse[]
   /** Each promise adds a partition to the response, once its remote data has arrived. */
   readonly downloads: Promise<void>[]
 }
 
-async function completeResponse<T>(built: T | Promise<T>, { unconfirmed, downloads }: Lookup): Promise<T> {
-  const response = await built
+async function completeResponse<T>(pendingResponse: T | Promise<T>, { unconfirmed, downloads }: Lookup): Promise<T> {
+  const response = await pendingResponse
   if (downloads.length > 0) await Promise.all(downloads)
   await confirmLeaders(unconfirmed)
   return response
@@ -124,72 +124,77 @@ function* buildResponse(
   request: ListOffsetsRequest,
   lookup: Lookup
 ): Generator<void, ResponseOf<typeof listOffsetsApi>> {
-  const seen = new Set<string>()
+  const seenPartitions = new Set<string>()
   const topics: ResponseOf<typeof listOffsetsApi>['topics'][number][] = []
   let count = 0
-  for (const { name, partitions: parts } of request.topics) {
-    const found: PartitionResponse[] = []
-    for (const [at, part] of parts.entries()) {
+  for (const { name, partitions: partitionRequests } of request.topics) {
+    const responses: PartitionResponse[] = []
+    for (const [position, partition] of partitionRequests.entries()) {
       if (++count % PARTITIONS_PER_STEP === 0) yield
-      const key = `${name}/${part.partitionIndex}`
+      const key = `${name}/${partition.partitionIndex}`
       try {
-        found[at] = seen.has(key)
-          ? errorResponse(part, Errors.INVALID_REQUEST.code)
-          : lookUp(services, name, part, lookup)
+        responses[position] = seenPartitions.has(key)
+          ? errorResponse(partition, Errors.INVALID_REQUEST.code)
+          : lookUp(services, name, partition, lookup)
       } catch (error) {
         if (!(error instanceof RemoteMiss)) throw error
-        lookup.downloads.push(lookUpRemote(services, name, part, lookup).then(late => void (found[at] = late)))
+        lookup.downloads.push(
+          lookUpRemote(services, name, partition, lookup).then(result => void (responses[position] = result))
+        )
       }
-      seen.add(key)
+      seenPartitions.add(key)
     }
-    topics.push({ name, partitions: found })
+    topics.push({ name, partitions: responses })
   }
   return { topics }
 }
 
-/** Throws RemoteMiss. */
+/** Looks up one partition's offset. Throws RemoteMiss if remote data must be downloaded first. */
 function lookUp(
   { partitions, onStorageError }: ListOffsetsServices,
   name: string,
-  part: PartitionRequest,
+  partition: PartitionRequest,
   lookup: Lookup
 ): PartitionResponse {
   if (!lookup.access.isAllowed('DESCRIBE', 'TOPIC', name))
-    return errorResponse(part, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-  const since = part.timestamp >= 0 ? 1 : MIN_VERSIONS.get(part.timestamp)
-  if (since === undefined || lookup.apiVersion < since) return errorResponse(part, Errors.UNSUPPORTED_VERSION.code)
-  const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
+    return errorResponse(partition, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+  const minVersion = partition.timestamp >= 0 ? 1 : MIN_VERSIONS.get(partition.timestamp)
+  if (minVersion === undefined || lookup.apiVersion < minVersion)
+    return errorResponse(partition, Errors.UNSUPPORTED_VERSION.code)
+  const leader = partitions.leader(name, partition.partitionIndex, partition.currentLeaderEpoch)
   const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && lookup.replicaId === DEBUGGING_REPLICA_ID
-  const source = isForFollower ? partitions.followerReader(name, part.partitionIndex, part.currentLeaderEpoch) : leader
-  if (typeof source === 'string') return errorResponse(part, Errors[source].code)
+  const source = isForFollower
+    ? partitions.followerReader(name, partition.partitionIndex, partition.currentLeaderEpoch)
+    : leader
+  if (typeof source === 'string') return errorResponse(partition, Errors[source].code)
   try {
-    return partitionResponse(part, source, lookup)
+    return partitionResponse(partition, source, lookup)
   } catch (error) {
     if (!isUnreadable(error) || error instanceof RemoteMiss) throw error
     onStorageError(source.replica, error)
-    return errorResponse(part, Errors.KAFKA_STORAGE_ERROR.code)
+    return errorResponse(partition, Errors.KAFKA_STORAGE_ERROR.code)
   }
 }
 
-/** A start offset needs the store only for its leader epoch, and is returned without it rather than late. */
+/** Retries a lookup after a download. If that takes too long, a start offset is returned without its leader epoch. */
 async function lookUpRemote(
   services: ListOffsetsServices,
   name: string,
-  part: PartitionRequest,
+  partition: PartitionRequest,
   lookup: Lookup
 ): Promise<PartitionResponse> {
   const { clock, settings, onStorageError } = services
-  const isStart = START_TIMESTAMPS.has(part.timestamp)
+  const isStart = START_TIMESTAMPS.has(partition.timestamp)
   const searchWaitMs = lookup.timeoutMs > 0 ? lookup.timeoutMs : settings()['remote.list.offsets.request.timeout.ms']
   const waitMs = Math.min(searchWaitMs, isStart ? EPOCH_WAIT_MS : REMOTE_WAIT_MS_MAX)
   try {
-    return await whenLoaded(clock, waitMs, () => lookUp(services, name, part, lookup))
+    return await whenLoaded(clock, waitMs, () => lookUp(services, name, partition, lookup))
   } catch (error) {
     if (!(error instanceof RemoteMiss)) throw error
-    if (isStart) return lookUp(services, name, part, { ...lookup, needsRemoteEpochs: false })
-    if (error.failure === null) return errorResponse(part, Errors.REQUEST_TIMED_OUT.code)
-    onStorageError({ topic: name, index: part.partitionIndex }, error)
-    return errorResponse(part, Errors.KAFKA_STORAGE_ERROR.code)
+    if (isStart) return lookUp(services, name, partition, { ...lookup, needsRemoteEpochs: false })
+    if (error.failure === null) return errorResponse(partition, Errors.REQUEST_TIMED_OUT.code)
+    onStorageError({ topic: name, index: partition.partitionIndex }, error)
+    return errorResponse(partition, Errors.KAFKA_STORAGE_ERROR.code)
   }
 }
 
@@ -201,19 +206,19 @@ function partitionResponse(
   const { apiVersion, late, unconfirmed } = lookup
   const leader = source instanceof Leadership ? source : null
   if (leader !== null && late.has(leader) && !START_TIMESTAMPS.has(request.timestamp)) {
-    const isKnown = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
-    return errorResponse(request, (isKnown ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
+    const isErrorSupported = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
+    return errorResponse(request, (isErrorSupported ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
   }
-  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, lookup, leader?.epoch)
-  const found = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
-  const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
+  const { offset, timestamp, leaderEpoch } = findOffset(source.replica, request.timestamp, lookup, leader?.epoch)
+  const baseResponse = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
+  const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...baseResponse, leaderEpoch } : baseResponse
   const isSearch = request.timestamp >= 0 || request.timestamp === MAX_TIMESTAMP
   if (isSearch && offset < 0 && leader?.inSync != null) unconfirmed.push({ leader, response })
   return response
 }
 
 /** `leaderEpoch` is undefined on a follower. */
-function find(
+function findOffset(
   replica: Replica,
   timestamp: number,
   { isolation, needsRemoteEpochs }: Lookup,
@@ -223,16 +228,16 @@ function find(
   if (START_TIMESTAMPS.has(timestamp)) {
     const offset = startOffset(replica, timestamp)
     if (offset < 0) return NOT_FOUND
-    const isKnown = needsRemoteEpochs || remoteRange(replica, offset) === null
-    return { offset, timestamp: -1, leaderEpoch: isKnown ? epochAt(replica, offset) : -1 }
+    const includesEpoch = needsRemoteEpochs || remoteRange(replica, offset) === null
+    return { offset, timestamp: -1, leaderEpoch: includesEpoch ? epochAt(replica, offset) : -1 }
   }
   const endOffset = replica.readableEndOffset(isolation)
   if (timestamp === LATEST)
     return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
   if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOT_FOUND
-  const found = offsetForTimestamp(replica, timestamp)
+  const match = offsetForTimestamp(replica, timestamp)
   // An uncommitted record is invisible to clients.
-  return found === null || found.offset >= endOffset ? NOT_FOUND : found
+  return match === null || match.offset >= endOffset ? NOT_FOUND : match
 }
 
 /** The offset for one of `START_TIMESTAMPS`, or −1 if the partition has no such offset. */

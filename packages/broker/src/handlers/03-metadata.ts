@@ -19,7 +19,7 @@ type TopicResponse = ResponseOf<typeof metadataApi>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
 /** From this version on, a topic may be requested by id, and its name in the response may be null. */
-const IDS_SINCE = 12
+const TOPIC_ID_SINCE = 12
 
 /** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
 const UNSLICED_PARTITIONS_MAX = 2_000
@@ -42,16 +42,16 @@ interface MetadataSources extends MetadataServices {
 export function metadataHandler(options: MetadataServices): HandlerOf<typeof metadataApi> {
   const services = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
   return handler(metadataApi, (request, context) => {
-    const settled = services.settled?.() ?? null
+    const leadersReady = services.settled?.() ?? null
     const call = { request, context }
-    return settled === null ? respond(services, call) : settled.then(() => respond(services, call))
+    return leadersReady === null ? respond(services, call) : leadersReady.then(() => respond(services, call))
   })
 }
 
 function respond(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { topics } = call.request
-  const isAll = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
-  if (isAll) return describeAll(services, call)
+  const isAllTopics = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
+  if (isAllTopics) return describeAll(services, call)
   const missing = missingNames(services, call, topics)
   if (missing.size === 0) return describeRequested(services, topics, call)
   return createAndDescribe(services, { topics, missing }, call)
@@ -97,8 +97,9 @@ async function createAndDescribe(
 
 function describeAll(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { access } = call.context
-  const all = [...services.controller.image.topics()]
-  const topics = access === OPEN_ACCESS ? all : all.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
+  const allTopics = [...services.controller.image.topics()]
+  const topics =
+    access === OPEN_ACCESS ? allTopics : allTopics.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
   return buildResponse(services, call, { topics, describe: topic => describe(services, topic, call) })
 }
 
@@ -109,19 +110,19 @@ function buildResponse<T>(
   { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicResponse }
 ): Response | Promise<Response> {
   const { clock, controller } = services
-  const rest = clusterFields(services, call)
+  const commonFields = clusterFields(services, call)
   if (controller.image.partitionCount <= UNSLICED_PARTITIONS_MAX && topics.length <= UNSLICED_PARTITIONS_MAX) {
-    return { ...rest, topics: topics.map(describeTopic) }
+    return { ...commonFields, topics: topics.map(describeTopic) }
   }
-  return mapSequentially(clock, topics, describeTopic).then(all =>
-    encodeSliced(clock, metadataApi, call.context.apiVersion, { ...rest, topics: all })
+  return mapSequentially(clock, topics, describeTopic).then(topicResponses =>
+    encodeSliced(clock, metadataApi, call.context.apiVersion, { ...commonFields, topics: topicResponses })
   )
 }
 
 /** Describes each requested topic once. The id has precedence, because the Java client sends an empty name with it. */
 function describeRequested(
   services: MetadataSources,
-  requested: readonly TopicRequest[],
+  requestedTopics: readonly TopicRequest[],
   call: Call,
   creationErrors: ReadonlyMap<string, number> = new Map()
 ): Response | Promise<Response> {
@@ -129,23 +130,26 @@ function describeRequested(
   const { image } = controller
   const { access, apiVersion } = call.context
   const wouldCreate = call.request.allowAutoTopicCreation && settings()['auto.create.topics.enable']
-  const distinct = new Map(requested.map(each => [each.topicId === ZERO_UUID ? `/${each.name}` : each.topicId, each]))
-  const describeOne = ({ name, topicId }: TopicRequest): TopicResponse => {
+  const uniqueTopics = new Map(
+    requestedTopics.map(topic => [topic.topicId === ZERO_UUID ? `/${topic.name}` : topic.topicId, topic])
+  )
+  const describeTopic = ({ name, topicId }: TopicRequest): TopicResponse => {
     const isById = topicId !== ZERO_UUID
-    if ((isById || name === null) && apiVersion < IDS_SINCE) {
-      return unknown(name ?? '', topicId, Errors.INVALID_REQUEST.code)
+    if ((isById || name === null) && apiVersion < TOPIC_ID_SINCE) {
+      return topicError(name ?? '', topicId, Errors.INVALID_REQUEST.code)
     }
     const topic = isById ? image.topicById(topicId) : image.topicByName(name ?? '')
-    if (isById && topic === undefined) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
+    if (isById && topic === undefined) return topicError(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
     if (!access.isAllowed('DESCRIBE', 'TOPIC', topic?.name ?? name ?? '')) {
-      return unknown(isById ? null : name, topicId, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+      return topicError(isById ? null : name, topicId, Errors.TOPIC_AUTHORIZATION_FAILED.code)
     }
     if (topic !== undefined) return describe(services, topic, call)
-    if (name === null) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
-    if (wouldCreate && !mayCreate(access, name)) return unknown(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-    return unknown(name, ZERO_UUID, creationErrors.get(name) ?? missingTopicError(name))
+    if (name === null) return topicError(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
+    if (wouldCreate && !mayCreate(access, name))
+      return topicError(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+    return topicError(name, ZERO_UUID, creationErrors.get(name) ?? missingTopicError(name))
   }
-  return buildResponse(services, call, { topics: [...distinct.values()], describe: describeOne })
+  return buildResponse(services, call, { topics: [...uniqueTopics.values()], describe: describeTopic })
 }
 
 /** All response fields but the topics. Broker addresses are those of the client's listener. */
@@ -183,7 +187,7 @@ function describe(
       const isLocalCorrupt = partitions.find(topic.name, partition.index)?.isCorrupt === true
       const isReplicaOffline = (id: number): boolean =>
         brokers.get(id)?.isFenced !== false || (id === nodeId && isLocalCorrupt)
-      const offline = partition.replicas.filter(isReplicaOffline)
+      const offlineIds = partition.replicas.filter(isReplicaOffline)
       return {
         errorCode: isLeaderless ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,
         partitionIndex: partition.index,
@@ -191,7 +195,7 @@ function describe(
         leaderEpoch: partition.leaderEpoch,
         replicaNodes: [...partition.replicas],
         isrNodes: [...partition.isr],
-        offlineReplicas: isLeaderless && offline.length === 0 ? [...partition.replicas] : offline
+        offlineReplicas: isLeaderless && offlineIds.length === 0 ? [...partition.replicas] : offlineIds
       }
     }),
     ...(request.includeTopicAuthorizedOperations
@@ -200,6 +204,6 @@ function describe(
   }
 }
 
-function unknown(name: string | null, topicId: string, errorCode: number): TopicResponse {
+function topicError(name: string | null, topicId: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId, partitions: [] }
 }

@@ -67,7 +67,7 @@ export function offsetFetchHandler(services: OffsetFetchServices): HandlerOf<typ
     const result = await fetchOne({ groupId, memberId: null, memberEpoch: -1, topics })
     const { errorCode } = result
     if (apiVersion >= TOP_LEVEL_ERROR_VERSION) return { topics: result.topics, errorCode }
-    return { topics: errorCode === Errors.NONE.code ? result.topics : failed(topics ?? [], errorCode) }
+    return { topics: errorCode === Errors.NONE.code ? result.topics : topicErrorResponses(topics ?? [], errorCode) }
   })
 }
 
@@ -85,26 +85,37 @@ async function fetchGroup(
 ): Promise<{ groupId: string; topics: TopicResponse[]; errorCode: number }> {
   const caller: OffsetCaller = { memberId: memberId ?? '', instanceId: null, epoch: memberEpoch, apiVersion }
   const hasIds = apiVersion >= TOPIC_ID_VERSION
-  const denied = { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
-  if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return denied
+  const deniedResponse = { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
+  if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return deniedResponse
   try {
     if (topics === null) {
-      const fetched = applyRequireStable(await groups.fetchOffsets(groupId, caller, null), requireStable)
-      const all = fetched.filter(({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic))
-      return { groupId, topics: byTopic(all, hasIds ? name => idOf(image, name) : null), errorCode: Errors.NONE.code }
+      const allOffsets = applyRequireStable(await groups.fetchOffsets(groupId, caller, null), requireStable)
+      const visibleOffsets = allOffsets.filter(({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic))
+      return {
+        groupId,
+        topics: byTopic(visibleOffsets, hasIds ? name => idOf(image, name) : null),
+        errorCode: Errors.NONE.code
+      }
     }
-    const resolved = topics.map(({ name, topicId, partitionIndexes }): ResolvedTopic => {
+    const resolvedTopics = topics.map(({ name, topicId, partitionIndexes }): ResolvedTopic => {
       const nameOrId = hasIds ? { topicId } : { name }
       const topic = hasIds ? image.topicById(topicId)?.name : name
       if (topic === undefined) return { nameOrId, topic: null, errorName: 'UNKNOWN_TOPIC_ID', partitionIndexes }
       if (access.isAllowed('DESCRIBE', 'TOPIC', topic)) return { nameOrId, topic, errorName: null, partitionIndexes }
       return { nameOrId, topic: null, errorName: 'TOPIC_AUTHORIZATION_FAILED', partitionIndexes }
     })
-    const known = resolved.flatMap(({ topic, partitionIndexes }) =>
+    const validPartitions = resolvedTopics.flatMap(({ topic, partitionIndexes }) =>
       topic === null ? [] : partitionIndexes.map(partition => ({ topic, partition }))
     )
-    const fetched = applyRequireStable(await groups.fetchOffsets(groupId, caller, known), requireStable).values()
-    return { groupId, topics: resolved.map(each => topicResponse(each, fetched)), errorCode: Errors.NONE.code }
+    const fetchedOffsets = applyRequireStable(
+      await groups.fetchOffsets(groupId, caller, validPartitions),
+      requireStable
+    ).values()
+    return {
+      groupId,
+      topics: resolvedTopics.map(topic => topicResponse(topic, fetchedOffsets)),
+      errorCode: Errors.NONE.code
+    }
   } catch (error) {
     return { groupId, topics: [], errorCode: Errors[errorNameOf(error)].code }
   }
@@ -116,24 +127,24 @@ function applyRequireStable(offsets: readonly FetchedOffset[], requireStable: bo
     : offsets.map(offset => (offset.isUnstable ? { ...offset, isUnstable: false } : offset))
 }
 
-/** Consumes one entry of `fetched` for each partition, unless the topic has an error. */
+/** Consumes one entry of `fetchedOffsets` for each partition, unless the topic has an error. */
 function topicResponse(
   { nameOrId, errorName, partitionIndexes }: ResolvedTopic,
-  fetched: Iterator<FetchedOffset>
+  fetchedOffsets: Iterator<FetchedOffset>
 ): TopicResponse {
   const partitions = partitionIndexes.map(partitionIndex => {
     if (errorName !== null) return noOffset(partitionIndex, Errors[errorName].code)
-    return partitionResponse(fetched.next().value as FetchedOffset)
+    return partitionResponse(fetchedOffsets.next().value as FetchedOffset)
   })
   return { ...nameOrId, partitions }
 }
 
 /** Identifies topics by name if `topicIdOf` is null. Otherwise it uses ids, and omits deleted topics. */
 function byTopic(
-  all: readonly FetchedOffset[],
+  fetchedOffsets: readonly FetchedOffset[],
   topicIdOf: ((name: string) => string | undefined) | null
 ): TopicResponse[] {
-  return [...Map.groupBy(all, ({ topic }) => topic)].flatMap(([name, offsets]): TopicResponse[] => {
+  return [...Map.groupBy(fetchedOffsets, ({ topic }) => topic)].flatMap(([name, offsets]): TopicResponse[] => {
     const partitions = offsets.map(partitionResponse)
     if (topicIdOf === null) return [{ name, partitions }]
     const topicId = topicIdOf(name)
@@ -153,7 +164,7 @@ function noOffset(partitionIndex: number, errorCode: number): PartitionResponse 
 }
 
 /** Repeats the error for every partition, because version 1 has no top-level error code. */
-function failed(topics: readonly TopicRequest[], errorCode: number): TopicResponse[] {
+function topicErrorResponses(topics: readonly TopicRequest[], errorCode: number): TopicResponse[] {
   return topics.map(({ name, partitionIndexes }) => {
     return { name, partitions: partitionIndexes.map(partition => noOffset(partition, errorCode)) }
   })

@@ -7,8 +7,8 @@ import { addressOf } from './advertised-brokers.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
-const GROUP = 0
-const TRANSACTION = 1
+const GROUP_KEY_TYPE = 0
+const TRANSACTION_KEY_TYPE = 1
 const NO_NODE = { nodeId: -1, host: '', port: -1 }
 const NOT_AVAILABLE = { ...NO_NODE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
 const BATCHED_VERSION = 4
@@ -20,8 +20,8 @@ export function findCoordinatorHandler(
 ): HandlerOf<typeof findCoordinatorApi> {
   const { settled, nodeId, image, offsetsTopic, transactions } = services
   const topics = new Map([
-    [GROUP, offsetsTopic],
-    [TRANSACTION, transactions.topic]
+    [GROUP_KEY_TYPE, offsetsTopic],
+    [TRANSACTION_KEY_TYPE, transactions.topic]
   ])
   return handler(findCoordinatorApi, async (request, { apiVersion, session, access }) => {
     await settled?.()
@@ -30,7 +30,7 @@ export function findCoordinatorHandler(
     const keys = isBatched ? request.coordinatorKeys : [request.key]
     const denials = keys.map(key => authorizationError(access, keyType, key))
     const topic = denials.includes(null) ? topics.get(keyType) : undefined
-    const problem = topic === undefined ? unknownType(keyType) : await creationProblem(topic)
+    const problem = topic === undefined ? unknownTypeError(keyType) : await ensureTopic(topic)
     const findCoordinator = (key: string): Coordinator => {
       const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
       if (problem !== null || broker === undefined) return problem ?? { ...NOT_AVAILABLE, errorMessage: null }
@@ -39,29 +39,29 @@ export function findCoordinatorHandler(
     }
     const coordinators = keys.map((key, i) => ({ key, ...(denials[i] ?? findCoordinator(key)) }))
     if (isBatched) return { coordinators }
-    const { key: _, ...only } = coordinators[0] as (typeof coordinators)[number]
-    return only
+    const { key: _, ...coordinator } = coordinators[0] as (typeof coordinators)[number]
+    return coordinator
   })
 }
 
 function authorizationError(access: Access, keyType: number, key: string): Coordinator | null {
-  const denied = (errorCode: number): Coordinator => ({ ...NO_NODE, errorCode, errorMessage: null })
-  if (keyType === GROUP && !access.isAllowed('DESCRIBE', 'GROUP', key)) {
-    return denied(Errors.GROUP_AUTHORIZATION_FAILED.code)
+  const errorResponse = (errorCode: number): Coordinator => ({ ...NO_NODE, errorCode, errorMessage: null })
+  if (keyType === GROUP_KEY_TYPE && !access.isAllowed('DESCRIBE', 'GROUP', key)) {
+    return errorResponse(Errors.GROUP_AUTHORIZATION_FAILED.code)
   }
-  if (keyType === TRANSACTION && !access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', key)) {
-    return denied(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
+  if (keyType === TRANSACTION_KEY_TYPE && !access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', key)) {
+    return errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
   }
   return null
 }
 
-function unknownType(keyType: number): Coordinator {
+function unknownTypeError(keyType: number): Coordinator {
   const errorMessage = `coordinator type ${keyType} is not supported; use 0 (group) or 1 (transaction)`
   return { ...NO_NODE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 
 /** Creates the coordinator's internal topic on first use. Returns an error response, or null if the topic exists. */
-async function creationProblem(topic: InternalTopic): Promise<Coordinator | null> {
+async function ensureTopic(topic: InternalTopic): Promise<Coordinator | null> {
   const error = await topic.ensure()
   return error === 'NONE' ? null : { ...NOT_AVAILABLE, errorMessage: `${topic.name} cannot be created: ${error}` }
 }

@@ -10,7 +10,7 @@ import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
-const EMPTY = Buffer.alloc(0)
+const NO_RECORDS = Buffer.alloc(0)
 
 export function exportMetadataHandler(
   services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate'>
@@ -21,7 +21,7 @@ export function exportMetadataHandler(
       return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
     }
     if (!(await isUpToDate())) return errorResponse('NOT_CONTROLLER', 'the metadata quorum has no leader')
-    // No other API discloses credentials, so "no authorizer" does not open this one to every user.
+    // Only this API discloses credentials, so it is restricted even if no authorizer is configured.
     const superUsers = superUsersOf(settings()['super.users'])
     if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
       return errorResponse(
@@ -42,7 +42,7 @@ export function exportMetadataHandler(
       clusterId: image.clusterId,
       brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
       topics,
-      records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : EMPTY
+      records: includeRecords ? new RecordCodec().encodeAll(image.records().filter(isExported)) : NO_RECORDS
     }
   })
 }
@@ -60,5 +60,5 @@ function hasSecrets(image: MetadataImage): boolean {
 }
 
 function errorResponse(error: ErrorName, errorMessage: string): ResponseOf<typeof exportMetadataApi> {
-  return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: EMPTY }
+  return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: NO_RECORDS }
 }

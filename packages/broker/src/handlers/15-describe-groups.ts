@@ -17,28 +17,28 @@ export function describeGroupsHandler(services: Services<'groups' | 'clock'>): H
     const { groups: groupIds, includeAuthorizedOperations } = request
     const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
       if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED')
-      const described = await describe(groups, groupId, apiVersion)
-      if (described.errorCode !== Errors.NONE.code || !includeAuthorizedOperations) return described
-      return { ...described, authorizedOperations: authorizedOperationsOf(access, 'GROUP', groupId) }
+      const description = await describe(groups, groupId, apiVersion)
+      if (description.errorCode !== Errors.NONE.code || !includeAuthorizedOperations) return description
+      return { ...description, authorizedOperations: authorizedOperationsOf(access, 'GROUP', groupId) }
     }
-    const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-    return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: described })
+    const descriptions = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: descriptions })
   })
 }
 
 async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupResponse> {
-  let found: Awaited<ReturnType<GroupCoordinator['describe']>>
+  let group: Awaited<ReturnType<GroupCoordinator['describe']>>
   try {
-    found = await groups.describe(groupId)
+    group = await groups.describe(groupId)
   } catch (error) {
     return errorResponse(groupId, errorNameOf(error))
   }
-  if (found === null) {
-    const dead = { ...errorResponse(groupId, 'NONE'), groupState: 'Dead' }
-    if (apiVersion < UNKNOWN_IS_ERROR_VERSION) return dead
-    return { ...dead, errorCode: Errors.GROUP_ID_NOT_FOUND.code, errorMessage: `Group ${groupId} not found.` }
+  if (group === null) {
+    const deadGroup = { ...errorResponse(groupId, 'NONE'), groupState: 'Dead' }
+    if (apiVersion < UNKNOWN_IS_ERROR_VERSION) return deadGroup
+    return { ...deadGroup, errorCode: Errors.GROUP_ID_NOT_FOUND.code, errorMessage: `Group ${groupId} not found.` }
   }
-  const { state, protocolType, protocol, members } = found
+  const { state, protocolType, protocol, members } = group
   return {
     errorCode: Errors.NONE.code,
     groupId,

@@ -9,17 +9,19 @@ import { encodeSliced } from './time-slicing.ts'
 
 export function listGroupsHandler({ groups, clock }: Services<'groups' | 'clock'>): HandlerOf<typeof listGroupsApi> {
   return handler(listGroupsApi, async ({ statesFilter, typesFilter }, { apiVersion, access }) => {
-    const isState = filterOf(statesFilter)
-    const isType = filterOf(typesFilter)
+    const matchesState = filterOf(statesFilter)
+    const matchesType = filterOf(typesFilter)
     try {
-      const found = await groups.list()
+      const allGroups = await groups.list()
       const mayDescribeAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
       const isVisible = (groupId: string): boolean => mayDescribeAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
-      const matching = found.filter(({ groupId, state, type }) => isState(state) && isType(type) && isVisible(groupId))
-      const listed = matching.map(({ groupId, protocolType, state, type }) => {
+      const matchingGroups = allGroups.filter(
+        ({ groupId, state, type }) => matchesState(state) && matchesType(type) && isVisible(groupId)
+      )
+      const listings = matchingGroups.map(({ groupId, protocolType, state, type }) => {
         return { groupId, protocolType, groupState: state, groupType: type }
       })
-      const response = { errorCode: Errors.NONE.code, groups: listed }
+      const response = { errorCode: Errors.NONE.code, groups: listings }
       return await encodeSliced(clock, listGroupsApi, apiVersion, response)
     } catch (error) {
       return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
@@ -28,7 +30,7 @@ export function listGroupsHandler({ groups, clock }: Services<'groups' | 'clock'
 }
 
 /** A case-insensitive filter. An empty list matches every value. */
-function filterOf(allowed: readonly string[]): (value: string) => boolean {
-  const lower = new Set(allowed.map(each => each.toLowerCase()))
-  return value => lower.size === 0 || lower.has(value.toLowerCase())
+function filterOf(allowedValues: readonly string[]): (value: string) => boolean {
+  const lowercaseValues = new Set(allowedValues.map(each => each.toLowerCase()))
+  return value => lowercaseValues.size === 0 || lowercaseValues.has(value.toLowerCase())
 }

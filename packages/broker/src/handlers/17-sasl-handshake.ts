@@ -3,7 +3,7 @@
 import { Errors, saslHandshakeApi } from '@streambus/protocol'
 import type { HandlerOf } from './handler.ts'
 
-const CODES = {
+const ERROR_CODES = {
   chosen: Errors.NONE.code,
   unknown: Errors.UNSUPPORTED_SASL_MECHANISM.code,
   illegal: Errors.ILLEGAL_SASL_STATE.code
@@ -14,8 +14,8 @@ export const saslHandshakeHandler: HandlerOf<typeof saslHandshakeApi> = {
   handle({ mechanism }, { session, apiVersion }) {
     const { authentication = null } = session
     // The listener does not use SASL.
-    if (authentication === null) return { errorCode: CODES.illegal, mechanisms: [] }
-    const errorCode = CODES[authentication.choose(mechanism, apiVersion)]
+    if (authentication === null) return { errorCode: ERROR_CODES.illegal, mechanisms: [] }
+    const errorCode = ERROR_CODES[authentication.choose(mechanism, apiVersion)]
     return { errorCode, mechanisms: [...authentication.mechanisms] }
   }
 }

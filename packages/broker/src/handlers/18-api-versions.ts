@@ -10,7 +10,7 @@ import type { AdvertisedRange } from './registry.ts'
 import type { Services } from './services.ts'
 
 /** Kafka's rule for client software name and version (KIP-511). */
-const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
+const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
 
 /** Older clients fail on a feature whose minimum is 0 (KAFKA-17011). */
 const MINIMUM_ZERO_VERSION = 4
@@ -32,18 +32,18 @@ export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typ
       context.session.software = { name: request.clientSoftwareName, version: request.clientSoftwareVersion }
     }
     // As in Kafka, the ids are checked only after SASL authentication, when the Java client repeats this request.
-    const isChecked = request.clusterId !== null && context.session.authentication?.isPending !== true
-    if (isChecked && (request.clusterId !== image.clusterId || request.nodeId !== nodeId)) {
+    const shouldCheckIds = request.clusterId !== null && context.session.authentication?.isPending !== true
+    if (shouldCheckIds && (request.clusterId !== image.clusterId || request.nodeId !== nodeId)) {
       return { errorCode: Errors.REBOOTSTRAP_REQUIRED.code, apiKeys: [] }
     }
     const apiKeys = [...ranges()]
     if (context.apiVersion < 3) return { errorCode: Errors.NONE.code, apiKeys }
-    const isZeroKnown = context.apiVersion >= MINIMUM_ZERO_VERSION
+    const supportsLevelZero = context.apiVersion >= MINIMUM_ZERO_VERSION
     const levels = FEATURES.map(feature => ({ name: feature.name, level: levelOf(feature, versions()) }))
     return {
       errorCode: Errors.NONE.code,
       apiKeys,
-      supportedFeatures: isZeroKnown ? FEATURES : FEATURES.filter(({ minVersion }) => minVersion > 0),
+      supportedFeatures: supportsLevelZero ? FEATURES : FEATURES.filter(({ minVersion }) => minVersion > 0),
       finalizedFeaturesEpoch: featuresEpoch(),
       finalizedFeatures: levels
         .filter(({ level }) => level > 0)
@@ -52,8 +52,8 @@ export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typ
   })
 }
 
-/** A request must name the client software, and have either both ids or neither. */
+/** A valid request names the client software, and has either both a cluster id and a node id or neither. */
 function isValid({ clientSoftwareName, clientSoftwareVersion, clusterId, nodeId }: ApiVersionsRequest): boolean {
-  const isNamed = SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion)
-  return isNamed && (clusterId === null) === (nodeId === NO_NODE_ID)
+  const hasValidSoftware = SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
+  return hasValidSoftware && (clusterId === null) === (nodeId === NO_NODE_ID)
 }

@@ -47,17 +47,18 @@ export function createTopicsHandler(
         const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
         return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : THROTTLED
       })
-      const valid = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
-      const created = valid.length === 0 ? [] : await controller.createTopics(valid, { validateOnly, before })
-      before = withCreated(before, created)
-      const results = created.values()
+      const validTopics = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
+      const creationResults =
+        validTopics.length === 0 ? [] : await controller.createTopics(validTopics, { validateOnly, before })
+      before = withCreatedTopics(before, creationResults)
+      const results = creationResults.values()
       return newTopics.map((newTopic, i) => {
         const result = 'errorCode' in newTopic ? newTopic : (results.next().value as CreatedTopic)
         if ('topic' in result) {
-          const described = describe(result.topic, configsOf(result.topic), validateOnly)
+          const description = describe(result.topic, configsOf(result.topic), validateOnly)
           return access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', result.topic.name)
-            ? described
-            : withoutConfigs(described, context)
+            ? description
+            : withoutConfigs(description, context)
         }
         return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
       })
@@ -77,8 +78,11 @@ function withoutConfigs({ name, topicId }: TopicResponse, { apiVersion }: Reques
   return { name, topicId, errorCode, errorMessage: null, configs: null, topicConfigErrorCode }
 }
 
-function withCreated({ names, partitions }: EarlierTopics, created: readonly CreatedTopic[]): EarlierTopics {
-  const topics = created.flatMap(each => ('topic' in each ? [each.topic] : []))
+function withCreatedTopics(
+  { names, partitions }: EarlierTopics,
+  creationResults: readonly CreatedTopic[]
+): EarlierTopics {
+  const topics = creationResults.flatMap(each => ('topic' in each ? [each.topic] : []))
   return {
     names: [...names, ...topics.map(({ name }) => name)],
     partitions: topics.reduce((sum, topic) => sum + topic.partitions.length, partitions)
@@ -86,8 +90,8 @@ function withCreated({ names, partitions }: EarlierTopics, created: readonly Cre
 }
 
 /** Parses the request's entries for one topic name. The controller does the remaining validation. */
-function parseTopic([topic, ...others]: TopicEntries): NewTopic | ApiError {
-  if (others.length > 0) return invalid(`topic ${topic.name} appears twice in the request`)
+function parseTopic([topic, ...duplicates]: TopicEntries): NewTopic | ApiError {
+  if (duplicates.length > 0) return invalid(`topic ${topic.name} appears twice in the request`)
   const { name, numPartitions: partitionCount, replicationFactor } = topic
   const assignments = assignmentsOf(topic)
   if (assignments !== null && 'errorCode' in assignments) return assignments
@@ -134,7 +138,7 @@ function describe(topic: TopicImage, configs: ConfigResponse[] | null, validateO
   }
 }
 
-/** Topics without settings of their own, which are nearly all, share one description per replication factor. */
+/** Returns a function that describes a topic's configs. Results without overrides are cached by replication factor. */
 function configDescriber(
   configs: ConfigCatalogue,
   { apiVersion }: RequestContext
@@ -147,7 +151,7 @@ function configDescriber(
   return topic => {
     if (apiVersion < CONFIGS_SINCE) return null
     if (explicitConfigs(topic).size > 0) return rowsOf(topic)
-    const replicationFactor = topic.partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0)
+    const replicationFactor = topic.partitions.reduce((max, { replicas }) => Math.max(max, replicas.length), 0)
     const rows = defaultRows.get(replicationFactor) ?? rowsOf(topic)
     defaultRows.set(replicationFactor, rows)
     return rows

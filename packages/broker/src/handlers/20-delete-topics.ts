@@ -11,11 +11,11 @@ import { type HandlerOf, handler, type RequestContext, type ResponseOf } from '.
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
 
-const IDS_SINCE = 6
+const TOPIC_ID_SINCE = 6
 const DISABLED_SINCE = 3
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 5
-const NOT_CONFIRMED = {
+const STALE_METADATA_ERROR = {
   errorCode: Errors.NOT_CONTROLLER.code,
   errorMessage: 'this broker does not know the topic, and no active controller confirms that its metadata is current'
 }
@@ -32,9 +32,11 @@ export function deleteTopicsHandler(
 ): HandlerOf<typeof deleteTopicsApi> {
   return handler(deleteTopicsApi, async (request, context) => {
     const targets =
-      context.apiVersion >= IDS_SINCE ? request.topics : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
+      context.apiVersion >= TOPIC_ID_SINCE
+        ? request.topics
+        : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
     if (!services.settings()['delete.topic.enable'])
-      return { responses: targets.map(target => ({ ...target, ...disabled(context) })) }
+      return { responses: targets.map(target => ({ ...target, ...deletionDisabledError(context) })) }
     const { image } = services.controller
     const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
       name === null ? image.topicById(topicId) : image.topicByName(name)
@@ -42,17 +44,17 @@ export function deleteTopicsHandler(
     // to a newer topic by now.
     const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
     const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
-    const found = targets.map(find)
-    const repeated = duplicateIndexes(targets, found)
+    const topics = targets.map(find)
+    const duplicates = duplicateIndexes(targets, topics)
     const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
-      const failure = repeated.has(i) ? invalid('the topic appears twice in the request') : malformed(target)
+      const failure = duplicates.has(i) ? invalid('the topic appears twice in the request') : identifierError(target)
       if (failure !== null) return { ...target, ...failure }
-      const denied = authorizationError(context.access, target, found[i])
-      if (denied !== null) return denied
-      const count = found[i]?.partitions.length ?? 0
+      const denial = authorizationError(context.access, target, topics[i])
+      if (denial !== null) return denial
+      const count = topics[i]?.partitions.length ?? 0
       const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
       return isWithinQuota
-        ? remove(services.controller, target, found[i], isMetadataCurrent)
+        ? deleteTopic(services.controller, target, topics[i], isMetadataCurrent)
         : { ...target, ...THROTTLED }
     }
     return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
@@ -62,23 +64,23 @@ export function deleteTopicsHandler(
 /** The indexes of the entries that refer to the same topic as another entry, by name or by id. */
 function duplicateIndexes(
   targets: readonly TopicRequest[],
-  found: readonly (TopicImage | undefined)[]
+  topics: readonly (TopicImage | undefined)[]
 ): ReadonlySet<number> {
-  const firstOf = new Map<string, number>()
-  const repeated = new Set<number>()
+  const firstIndexByKey = new Map<string, number>()
+  const duplicates = new Set<number>()
   targets.forEach((target, i) => {
-    const key = found[i]?.id ?? target.name ?? target.topicId
-    const first = firstOf.get(key)
-    if (first === undefined) firstOf.set(key, i)
-    else repeated.add(first).add(i)
+    const key = topics[i]?.id ?? target.name ?? target.topicId
+    const firstIndex = firstIndexByKey.get(key)
+    if (firstIndex === undefined) firstIndexByKey.set(key, i)
+    else duplicates.add(firstIndex).add(i)
   })
-  return repeated
+  return duplicates
 }
 
-function malformed({ name, topicId }: TopicRequest): ApiError | null {
-  const isNamed = name !== null
-  const isIdentified = topicId !== ZERO_UUID
-  if (isNamed === isIdentified) return invalid('specify either the topic name or the topic id, not both')
+function identifierError({ name, topicId }: TopicRequest): ApiError | null {
+  const hasName = name !== null
+  const hasId = topicId !== ZERO_UUID
+  if (hasName === hasId) return invalid('specify either the topic name or the topic id, not both')
   return null
 }
 
@@ -94,7 +96,7 @@ function authorizationError(access: Access, target: TopicRequest, topic: TopicIm
   return { name: isNameVisible ? name : null, topicId: target.topicId, ...TOPIC_DENIED }
 }
 
-async function remove(
+async function deleteTopic(
   controller: Commands,
   target: TopicRequest,
   topic: TopicImage | undefined,
@@ -106,14 +108,14 @@ async function remove(
   }
   // Reporting an unknown topic here would stop the client from retrying a deletion that failed.
   if (result !== null && result.errorCode !== Errors.UNKNOWN_TOPIC_ID.code) return { ...target, ...result }
-  if (!isMetadataCurrent) return { ...target, ...NOT_CONFIRMED }
+  if (!isMetadataCurrent) return { ...target, ...STALE_METADATA_ERROR }
   const error = target.name === null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION
   const errorMessage =
     target.name === null ? `no topic has the id ${target.topicId}` : `topic ${target.name} does not exist`
   return { ...target, errorCode: error.code, errorMessage }
 }
 
-function disabled({ apiVersion }: RequestContext): ApiError {
+function deletionDisabledError({ apiVersion }: RequestContext): ApiError {
   const error = apiVersion < DISABLED_SINCE ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED
   return {
     errorCode: error.code,

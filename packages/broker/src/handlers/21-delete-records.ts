@@ -36,50 +36,55 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
   return handler(deleteRecordsApi, async (request, { access }) => {
     const { clock } = dependencies
     const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
-    const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
-    const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
-    const uncommitted = (await wait) ?? NO_PARTITIONS
-    const trims = trimsOf(dependencies, allowed, uncommitted)
+    const allowedTopics = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
+    const commitWait = untilAllCommitted(
+      leadersAwaitingCommit(dependencies, allowedTopics),
+      Math.max(0, request.timeoutMs)
+    )
+    const uncommittedLeaders = (await commitWait) ?? NO_PARTITIONS
+    const trims = trimsOf(dependencies, allowedTopics, uncommittedLeaders)
     if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
     const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
-    const replicating: Promise<void>[] = []
-    const unconfirmed: UnconfirmedResponse[] = []
-    function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
+    const replicationWaits: Promise<void>[] = []
+    const unconfirmedResponses: UnconfirmedResponse[] = []
+    function* deletion(topic: number, position: number, partition: PartitionRequest): DiskWork {
       const { name, partitions } = topics[topic] as (typeof topics)[number]
-      const leader = dependencies.partitions.leader(name, part.partitionIndex)
-      const trim = trims.get(part)
-      const offset = trim?.offset ?? part.offset
+      const leader = dependencies.partitions.leader(name, partition.partitionIndex)
+      const trim = trims.get(partition)
+      const offset = trim?.offset ?? partition.offset
       const response = yield* deleteFromPartition(
         trim?.error ?? leader,
-        { ...part, offset },
-        uncommitted,
+        { ...partition, offset },
+        uncommittedLeaders,
         dependencies.isOnlyCompacted(name)
       )
       if (trim !== undefined && trim.error === undefined)
         trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
-      partitions[at] = response
+      partitions[position] = response
       if (typeof leader === 'string' || leader.inSync === null) return
-      if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
-      if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
+      if (response.errorCode === Errors.NONE.code)
+        replicationWaits.push(waitForLogStartReplication(leader, response, deadlineMs))
+      if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmedResponses.push({ leader, response })
     }
-    const deletions = request.topics.flatMap((requested, topic) => {
-      if (allowed.has(requested)) return requested.partitions.map((part, at) => deletion(topic, at, part))
-      topics[topic]?.partitions.push(...requested.partitions.map(unauthorized))
+    const deletions = request.topics.flatMap((topicRequest, topic) => {
+      if (allowedTopics.has(topicRequest))
+        return topicRequest.partitions.map((partition, position) => deletion(topic, position, partition))
+      topics[topic]?.partitions.push(...topicRequest.partitions.map(unauthorizedResponse))
       return []
     })
     await runInLockstep(clock, deletions)
-    await Promise.all([...replicating, confirmLeaders(unconfirmed)])
+    await Promise.all([...replicationWaits, confirmLeaders(unconfirmedResponses)])
     return { topics }
   })
 }
 
 /** The partitions to wait for: records that were acknowledged with acks=1 can be deleted once they are committed. */
-function notYetCommitted(
+function leadersAwaitingCommit(
   { partitions }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>
 ): readonly Leadership[] {
-  return [...topics].flatMap(({ name, partitions: parts }) =>
-    parts.flatMap(({ partitionIndex, offset }) => {
+  return [...topics].flatMap(({ name, partitions: partitionRequests }) =>
+    partitionRequests.flatMap(({ partitionIndex, offset }) => {
       const leader = partitions.leader(name, partitionIndex)
       if (typeof leader === 'string') return []
       return offset === -1 || offset > leader.replica.highWatermark ? [leader] : []
@@ -90,16 +95,16 @@ function notYetCommitted(
 function trimsOf(
   { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>,
-  uncommitted: ReadonlySet<Leadership>
+  uncommittedLeaders: ReadonlySet<Leadership>
 ): ReadonlyMap<PartitionRequest, Trim> {
   const trims = new Map<PartitionRequest, Trim>()
-  for (const { name, partitions: parts } of topics) {
-    for (const part of parts) {
-      const leader = partitions.leader(name, part.partitionIndex)
-      if (typeof leader === 'string' || uncommitted.has(leader) || isOnlyCompacted(name)) continue
+  for (const { name, partitions: partitionRequests } of topics) {
+    for (const partition of partitionRequests) {
+      const leader = partitions.leader(name, partition.partitionIndex)
+      if (typeof leader === 'string' || uncommittedLeaders.has(leader) || isOnlyCompacted(name)) continue
       const { replica } = leader
-      const offset = part.offset === -1 ? replica.highWatermark : part.offset
-      if (needsTrim(replica, offset)) trims.set(part, { leader, offset, previousStart: replica.clientLogStart })
+      const offset = partition.offset === -1 ? replica.highWatermark : partition.offset
+      if (needsTrim(replica, offset)) trims.set(partition, { leader, offset, previousStart: replica.clientLogStart })
     }
   }
   return trims
@@ -113,7 +118,11 @@ async function commitTrims(controller: TrimController, trims: readonly Trim[]): 
 }
 
 /** Turns `response` into an error unless the followers have its low watermark in time. */
-function replicated(leader: Leadership, response: PartitionResponse, deadlineMs: number): Promise<void> {
+function waitForLogStartReplication(
+  leader: Leadership,
+  response: PartitionResponse,
+  deadlineMs: number
+): Promise<void> {
   return new Promise(resolve => {
     leader.whenLogStartReplicated(deadlineMs, {
       committed: resolve,
@@ -125,14 +134,14 @@ function replicated(leader: Leadership, response: PartitionResponse, deadlineMs:
   })
 }
 
-function unauthorized({ partitionIndex }: PartitionRequest): PartitionResponse {
+function unauthorizedResponse({ partitionIndex }: PartitionRequest): PartitionResponse {
   return { partitionIndex, lowWatermark: NO_WATERMARK, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
 }
 
 function* deleteFromPartition(
   leader: Leadership | ErrorName,
   { partitionIndex, offset }: PartitionRequest,
-  uncommitted: ReadonlySet<Leadership>,
+  uncommittedLeaders: ReadonlySet<Leadership>,
   isOnlyCompacted: boolean
 ): Generator<() => Promise<void>, PartitionResponse, void> {
   const errorResponse = (errorCode: number): PartitionResponse => ({
@@ -141,7 +150,7 @@ function* deleteFromPartition(
     errorCode
   })
   if (typeof leader === 'string') return errorResponse(Errors[leader].code)
-  if (uncommitted.has(leader)) return errorResponse(Errors.REQUEST_TIMED_OUT.code)
+  if (uncommittedLeaders.has(leader)) return errorResponse(Errors.REQUEST_TIMED_OUT.code)
   if (isOnlyCompacted) return errorResponse(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
   // Records that are appended during the deletion are kept.

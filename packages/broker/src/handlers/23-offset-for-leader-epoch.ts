@@ -8,7 +8,7 @@ import { confirmLeaders, type UnconfirmedResponse } from './current-leaders.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
-/** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */
+/** How long a lookup waits for a remote segment's index. The wait delays the whole response. */
 const REMOTE_WAIT_MS = 1_000
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]
@@ -22,44 +22,44 @@ export function offsetForLeaderEpochHandler(
     access: Access,
     topic: string,
     request: PartitionRequest,
-    unconfirmed: UnconfirmedResponse[]
+    unconfirmedResponses: UnconfirmedResponse[]
   ): PartitionResponse => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
       ? services.partitions.leader(topic, partition, currentLeaderEpoch)
       : 'TOPIC_AUTHORIZATION_FAILED'
-    if (typeof leader === 'string') return failed(request, leader)
+    if (typeof leader === 'string') return errorResponse(request, leader)
     const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
     const response = { partition, errorCode: Errors.NONE.code, leaderEpoch: epoch, endOffset }
     // A newer leader may know the epoch.
-    if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmed.push({ leader, response })
+    if (request.leaderEpoch > leader.epoch && leader.inSync !== null) unconfirmedResponses.push({ leader, response })
     return response
   }
   return handler(offsetForLeaderEpochApi, (request, { access }) => {
-    const unconfirmed: UnconfirmedResponse[] = []
+    const unconfirmedResponses: UnconfirmedResponse[] = []
     const downloads: Promise<void>[] = []
-    const topics = request.topics.map(({ topic, partitions: parts }) => {
-      const partitions = parts.map((part, at): PartitionResponse => {
-        const attempt = (): PartitionResponse => lookUp(access, topic, part, unconfirmed)
+    const topics = request.topics.map(({ topic, partitions: partitionRequests }) => {
+      const partitions = partitionRequests.map((partition, position): PartitionResponse => {
+        const attempt = (): PartitionResponse => lookUp(access, topic, partition, unconfirmedResponses)
         try {
           return attempt()
         } catch (error) {
           if (!(error instanceof RemoteMiss)) throw error
-          const loaded = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
-          downloads.push(loaded.then(result => void (partitions[at] = result), ignoreRemoteMiss))
-          return failed(part, 'KAFKA_STORAGE_ERROR')
+          const remoteLookup = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
+          downloads.push(remoteLookup.then(result => void (partitions[position] = result), ignoreRemoteMiss))
+          return errorResponse(partition, 'KAFKA_STORAGE_ERROR')
         }
       })
       return { topic, partitions }
     })
-    if (unconfirmed.length + downloads.length === 0) return { topics }
+    if (unconfirmedResponses.length + downloads.length === 0) return { topics }
     return Promise.all(downloads)
-      .then(() => confirmLeaders(unconfirmed))
+      .then(() => confirmLeaders(unconfirmedResponses))
       .then(() => ({ topics }))
   })
 }
 
-function failed({ partition }: PartitionRequest, error: ErrorName): PartitionResponse {
+function errorResponse({ partition }: PartitionRequest, error: ErrorName): PartitionResponse {
   return { partition, errorCode: Errors[error].code, leaderEpoch: -1, endOffset: -1 }
 }
 

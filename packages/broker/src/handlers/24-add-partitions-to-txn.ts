@@ -14,7 +14,7 @@ export function addPartitionsToTxnHandler(
   services: Services<'transactions' | 'image'>
 ): HandlerOf<typeof addPartitionsToTxnApi> {
   const { transactions, image } = services
-  const errorIn = (access: Access, topic: string, index: number): ErrorName => {
+  const partitionError = (access: Access, topic: string, index: number): ErrorName => {
     if (INTERNAL_TOPICS.has(topic) || !access.isAllowed('WRITE', 'TOPIC', topic)) return 'TOPIC_AUTHORIZATION_FAILED'
     return image.topicByName(topic)?.partitions[index] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'NONE'
   }
@@ -37,7 +37,7 @@ export function addPartitionsToTxnHandler(
     if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
       return responseWith(() => 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
     }
-    const errorOf = (topic: string, index: number): ErrorName => errorIn(access, topic, index)
+    const errorOf = (topic: string, index: number): ErrorName => partitionError(access, topic, index)
     const hasError = topics.some(({ name, partitions }) => partitions.some(index => errorOf(name, index) !== 'NONE'))
     if (hasError) {
       return responseWith((topic, index) => {

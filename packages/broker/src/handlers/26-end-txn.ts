@@ -6,7 +6,7 @@ import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import type { Services } from './services.ts'
 
 const FENCED_VERSION = 2
-const EPOCH_VERSION = 5
+const EPOCH_BUMP_VERSION = 5
 
 /** Responds once the decision is committed to the transaction log. The markers are written afterwards. */
 export function endTxnHandler({ transactions }: Services<'transactions'>): HandlerOf<typeof endTxnApi> {
@@ -17,9 +17,9 @@ export function endTxnHandler({ transactions }: Services<'transactions'>): Handl
     }
     try {
       const producer = { producerId, producerEpoch }
-      if (apiVersion >= EPOCH_VERSION) {
-        const next = await transactions.coordinator.endWithEpoch(transactionalId, producer, committed)
-        return { throttleTimeMs: 0, errorCode: Errors.NONE.code, ...next }
+      if (apiVersion >= EPOCH_BUMP_VERSION) {
+        const nextProducer = await transactions.coordinator.endWithEpoch(transactionalId, producer, committed)
+        return { throttleTimeMs: 0, errorCode: Errors.NONE.code, ...nextProducer }
       }
       await transactions.coordinator.end(transactionalId, producer, committed)
       return { throttleTimeMs: 0, errorCode: Errors.NONE.code }

@@ -53,7 +53,7 @@ async function write(
   }
 }
 
-/** One entry for each producer, as in Kafka: clients look it up by the id. */
+/** Groups the results by producer, as Kafka does, because clients look up their entry by producer id. */
 function byProducer(
   results: readonly (TopicPartition & { readonly producerId: number; readonly error: ErrorName })[]
 ): ResponseOf<typeof writeTxnMarkersApi>['markers'] {

@@ -11,7 +11,7 @@ import type { Services } from './services.ts'
 import { verifyWithCoordinator } from './transaction-start.ts'
 
 /** From this version on, the offsets are added to the transaction implicitly (KIP-890). */
-const IMPLICIT_VERSION = 5
+const IMPLICIT_ADD_VERSION = 5
 const TOPIC_ID_VERSION = 6
 const STALE_EPOCH_VERSION = 6
 
@@ -58,7 +58,8 @@ async function commitAll(
         const { firstOffset = -1, producerEpoch: knownEpoch = -1 } = producerState() ?? {}
         if (firstOffset >= 0 && knownEpoch >= producerEpoch) return
         const producer = { producerId, producerEpoch }
-        if (apiVersion < IMPLICIT_VERSION) await transactions.starts.verifyOffsets(transactionalId, producer, groupId)
+        if (apiVersion < IMPLICIT_ADD_VERSION)
+          await transactions.starts.verifyOffsets(transactionalId, producer, groupId)
         else await transactions.starts.addOffsets(transactionalId, producer, { groupId, version: 2 })
       }
     )

@@ -27,12 +27,15 @@ import type { Services } from './services.ts'
 
 type AclServices = Services<'controller' | 'hasAuthorizer'>
 
-const DISABLED: ApiError = { errorCode: Errors.SECURITY_DISABLED.code, errorMessage: 'No Authorizer is configured.' }
+const NO_AUTHORIZER_ERROR: ApiError = {
+  errorCode: Errors.SECURITY_DISABLED.code,
+  errorMessage: 'No Authorizer is configured.'
+}
 
 /** Returns an error if the client is not authorized or ACLs are disabled, and null otherwise. */
 function requestError({ hasAuthorizer }: AclServices, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
   if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return CLUSTER_DENIED
-  return hasAuthorizer ? null : DISABLED
+  return hasAuthorizer ? null : NO_AUTHORIZER_ERROR
 }
 
 export function describeAclsHandler(services: AclServices): HandlerOf<typeof describeAclsApi> {
@@ -58,8 +61,8 @@ export function deleteAclsHandler(services: AclServices): HandlerOf<typeof delet
   return handler(deleteAclsApi, async ({ filters }, context) => {
     const error = requestError(services, context, 'ALTER')
     if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
-    const deleted = await deleteAcls(services.controller, filters.map(filterOf))
-    const filterResults = deleted.map(({ rules, ...result }) => ({
+    const deletions = await deleteAcls(services.controller, filters.map(filterOf))
+    const filterResults = deletions.map(({ rules, ...result }) => ({
       ...resultFields(result),
       matchingAcls: rules.map(rule => ({ ...NO_ERROR, ...resourceOf(rule), ...entryOf(rule) }))
     }))
@@ -107,9 +110,9 @@ function byResource(rules: readonly AclRule[]): ResourceResponse[] {
   const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceResponse['acls'][number][] }>()
   for (const rule of rules) {
     const key = `${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
-    const known = resources.get(key) ?? { resource: rule, acls: [] }
-    known.acls.push(entryOf(rule))
-    resources.set(key, known)
+    const entry = resources.get(key) ?? { resource: rule, acls: [] }
+    entry.acls.push(entryOf(rule))
+    resources.set(key, entry)
   }
   return Array.from(resources.values(), ({ resource, acls }) => ({ ...resourceOf(resource), acls }))
 }

@@ -26,18 +26,18 @@ export function describeConfigsHandler(services: DescribeConfigsServices): Handl
     const { resources } = request
     const { clock, image, nodeId } = services
     // Duplicates would let a small request cause an unbounded response.
-    const repeated = repeatedResources(resources)
+    const duplicateKeys = repeatedResources(resources)
     const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
       const { resourceType, resourceName } = resource
-      const named = { resourceType, resourceName }
-      const target = repeated.has(resourceKey(resource))
+      const resourceFields = { resourceType, resourceName }
+      const target = duplicateKeys.has(resourceKey(resource))
         ? invalid('the resource appears twice in the request')
         : i >= RESOURCES_MAX
           ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
           : resolveResource(resource, { image, nodeId, access, operation: 'DESCRIBE_CONFIGS' })
-      if ('errorCode' in target) return { ...named, ...target, configs: [] }
+      if ('errorCode' in target) return { ...resourceFields, ...target, configs: [] }
       const rows = requestedRows(rowsFor(services, target), resource)
-      return { ...named, ...NO_ERROR, configs: rows.map(row => configResponse(row, request)) }
+      return { ...resourceFields, ...NO_ERROR, configs: rows.map(row => configResponse(row, request)) }
     }
     const results = await mapSequentially(clock, resources.entries(), describeResource)
     return encodeSliced(clock, describeConfigsApi, apiVersion, { results })
@@ -97,15 +97,15 @@ function configResponse(
   row: DescribedSetting,
   { includeSynonyms, includeDocumentation }: DescribeConfigsRequest
 ): ConfigResponse {
-  const hide = (value: string | null): string | null => (row.isSensitive ? null : value)
+  const redact = (value: string | null): string | null => (row.isSensitive ? null : value)
   return {
     name: row.name,
-    value: hide(row.value),
+    value: redact(row.value),
     readOnly: row.isReadOnly,
     configSource: row.source,
     isSensitive: row.isSensitive,
     synonyms: includeSynonyms
-      ? row.synonyms.map(({ name, value, source }) => ({ name, value: hide(value), source }))
+      ? row.synonyms.map(({ name, value, source }) => ({ name, value: redact(value), source }))
       : [],
     configType: row.type,
     documentation: includeDocumentation ? row.documentation : null

@@ -11,13 +11,13 @@ export function alterReplicaLogDirsHandler(
   const { mover, directories, logDirs } = services
   return handler(alterReplicaLogDirsApi, async (request, { access }) => {
     const isAllowed = access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)
-    const online = new Map(directories.map(directory => [resolve(directory.path), directory]))
-    const configured = new Set(logDirs().map(({ path }) => path))
+    const onlineDirs = new Map(directories.map(directory => [resolve(directory.path), directory]))
+    const configuredPaths = new Set(logDirs().map(({ path }) => path))
     const move = (topic: string, index: number, path: string): ErrorName => {
       if (!isAllowed) return 'CLUSTER_AUTHORIZATION_FAILED'
-      const target = online.get(path)
+      const target = onlineDirs.get(path)
       if (target !== undefined) return mover.move(topic, index, target) ?? 'NONE'
-      return configured.has(path) ? 'KAFKA_STORAGE_ERROR' : 'LOG_DIR_NOT_FOUND'
+      return configuredPaths.has(path) ? 'KAFKA_STORAGE_ERROR' : 'LOG_DIR_NOT_FOUND'
     }
     const results = Array.from(targetsOf(request), ([topicName, paths]) => ({
       topicName,
@@ -35,10 +35,10 @@ export function alterReplicaLogDirsHandler(
 function targetsOf({ dirs }: AlterReplicaLogDirsRequest): Map<string, Map<number, string>> {
   const targets = new Map<string, Map<number, string>>()
   for (const { path, topics } of dirs) {
-    const resolved = resolve(path)
+    const absolutePath = resolve(path)
     for (const { name, partitions } of topics) {
       const paths = targets.get(name) ?? new Map<number, string>()
-      for (const index of partitions) paths.set(index, resolved)
+      for (const index of partitions) paths.set(index, absolutePath)
       targets.set(name, paths)
     }
   }

@@ -21,16 +21,16 @@ export function describeLogDirsHandler(services: Services<'logDirs'>): HandlerOf
   })
 }
 
-/** Null topics mean all. */
+/** Returns a filter for the requested partitions. A null topic list matches all partitions. */
 function filterOf({ topics }: DescribeLogDirsRequest): (partition: LogDirPartition) => boolean {
   if (topics === null) return () => true
-  const requested = new Map<string, Set<number>>()
+  const indexesByTopic = new Map<string, Set<number>>()
   for (const { topic, partitions } of topics) {
-    const indexes = requested.get(topic) ?? new Set()
+    const indexes = indexesByTopic.get(topic) ?? new Set()
     for (const index of partitions) indexes.add(index)
-    requested.set(topic, indexes)
+    indexesByTopic.set(topic, indexes)
   }
-  return ({ topic, partition }) => requested.get(topic)?.has(partition) === true
+  return ({ topic, partition }) => indexesByTopic.get(topic)?.has(partition) === true
 }
 
 function byTopic(partitions: readonly LogDirPartition[]): TopicResponse[] {

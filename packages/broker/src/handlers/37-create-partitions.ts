@@ -21,9 +21,9 @@ export function createPartitionsHandler(
     const errorOf = ({ name, count }: TopicRequest): ApiError | undefined => {
       const error =
         errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
-      const added = count - (controller.image.topicByName(name)?.partitions.length ?? count)
-      if (error !== undefined || validateOnly || added <= 0) return error
-      return context.mayChange(added, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
+      const addedCount = count - (controller.image.topicByName(name)?.partitions.length ?? count)
+      if (error !== undefined || validateOnly || addedCount <= 0) return error
+      return context.mayChange(addedCount, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
     }
     const addPartitions = async (topic: TopicRequest): Promise<TopicResponse> => {
       const { name, count, assignments } = topic
@@ -33,23 +33,23 @@ export function createPartitionsHandler(
         (await controller.createPartitions({ name, partitionCount: count, assignments: replicas, validateOnly }))
       return { name, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
     }
-    const distinct = new Map(topics.map(topic => [topic.name, topic])).values()
-    return { results: await mapSequentially(clock, distinct, addPartitions) }
+    const uniqueTopics = new Map(topics.map(topic => [topic.name, topic])).values()
+    return { results: await mapSequentially(clock, uniqueTopics, addPartitions) }
   })
 }
 
 /** Finds the topics that appear twice, or that exceed the request's limit on new partitions. */
 function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): ReadonlyMap<string, ApiError> {
   const errors = new Map<string, ApiError>()
-  const seen = new Set<string>()
-  let added = 0
+  const seenNames = new Set<string>()
+  let addedCount = 0
   for (const { name, count } of topics) {
-    if (seen.has(name)) errors.set(name, invalid(`topic ${name} appears twice in the request`))
-    seen.add(name)
-    const more = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
-    if (added + more <= PARTITIONS_PER_REQUEST_MAX) added += more
+    if (seenNames.has(name)) errors.set(name, invalid(`topic ${name} appears twice in the request`))
+    seenNames.add(name)
+    const increase = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
+    if (addedCount + increase <= PARTITIONS_PER_REQUEST_MAX) addedCount += increase
     else if (!errors.has(name)) {
-      const errorMessage = `${more} more partitions: a request may add at most ${PARTITIONS_PER_REQUEST_MAX} in all`
+      const errorMessage = `${increase} more partitions: a request may add at most ${PARTITIONS_PER_REQUEST_MAX} in all`
       errors.set(name, { errorCode: Errors.INVALID_PARTITIONS.code, errorMessage })
     }
   }

@@ -20,20 +20,20 @@ export function electLeadersHandler(services: Services<'cluster' | 'image'>): Ha
     const errorResponse = (error: ErrorName) => ({ errorCode: Errors[error].code, replicaElectionResults: [] })
     if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return errorResponse('CLUSTER_AUTHORIZATION_FAILED')
     if (electionType !== PREFERRED && electionType !== UNCLEAN) return errorResponse('INVALID_REQUEST')
-    const requested =
+    const requestedPartitions =
       topicPartitions?.flatMap(({ topic, partitions }) => partitions.map(index => ({ topic, index }))) ??
       [...image.topics()].flatMap(partitionsOf)
-    const ids = requested.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
+    const ids = requestedPartitions.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
     const errors = await cluster.electLeaders(ids, electionType === UNCLEAN)
-    const results = requested.map(({ topic, index }, i) => {
+    const results = requestedPartitions.map(({ topic, index }, i) => {
       const hasNoCandidate = electionType === UNCLEAN && errors[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
       const response = { partitionId: index, ...partitionErrorFields(errors[i]), ...(hasNoCandidate && NO_CANDIDATE) }
       return { topic, response }
     })
     // The response to a request for all partitions omits those that needed no election.
-    const reported =
+    const reportedResults =
       topicPartitions === null ? results.filter(each => wasElectionNeeded(each.response.errorCode)) : results
-    const byTopic = Map.groupBy(reported, ({ topic }) => topic)
+    const byTopic = Map.groupBy(reportedResults, ({ topic }) => topic)
     const replicaElectionResults = Array.from(byTopic, ([topic, entries]) => {
       return { topic, partitionResult: entries.map(({ response }) => response) }
     })

@@ -25,17 +25,17 @@ export function alterPartitionReassignmentsHandler(
     if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
       return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
     }
-    const requested = topics.flatMap(({ name, partitions }) =>
+    const requests = topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex: index, replicas }) => {
         return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
       })
     )
-    const problems = requested.map(({ reassignment }) =>
+    const problems = requests.map(({ reassignment }) =>
       allowReplicationFactorChange ? null : replicationFactorError(reassignment)
     )
-    const valid = requested.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
-    const errors = (await cluster.reassign(valid)).values()
-    const results = requested.map(({ topic, reassignment }, i) => {
+    const validReassignments = requests.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
+    const errors = (await cluster.reassign(validReassignments)).values()
+    const results = requests.map(({ topic, reassignment }, i) => {
       const error = problems[i] ?? partitionErrorFields(errors.next().value)
       return { topic, response: { partitionIndex: reassignment.index, ...error } }
     })

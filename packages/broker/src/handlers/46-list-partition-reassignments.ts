@@ -22,17 +22,17 @@ export function listPartitionReassignmentsHandler({
     if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
       return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), topics: [] }
     }
-    const ongoing =
+    const reassigningTopics =
       topics?.flatMap(({ name, partitionIndexes }) => {
-        const requested = new Set(partitionIndexes)
-        return reassignmentsOf(image.topicByName(name), index => requested.has(index))
+        const requestedIndexes = new Set(partitionIndexes)
+        return reassignmentsOf(image.topicByName(name), index => requestedIndexes.has(index))
       }) ?? [...image.topics()].flatMap(topic => reassignmentsOf(topic, () => true))
-    return { errorCode: Errors.NONE.code, errorMessage: null, topics: ongoing }
+    return { errorCode: Errors.NONE.code, errorMessage: null, topics: reassigningTopics }
   })
 }
 
 function describeReassignment({ index, replicas, adding = [], removing = [] }: PartitionImage) {
-  // A replica that only an earlier target added is in both lists; Kafka's tools expect them to be disjoint.
+  // A replica added by a superseded reassignment is in both lists, but Kafka's tools expect them to be disjoint.
   const addingReplicas = adding.filter(nodeId => !removing.includes(nodeId))
   return { partitionIndex: index, replicas, addingReplicas, removingReplicas: removing }
 }

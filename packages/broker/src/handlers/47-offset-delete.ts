@@ -13,21 +13,22 @@ export function offsetDeleteHandler(services: Services<'groups' | 'image'>): Han
     if (!access.isAllowed('DELETE', 'GROUP', groupId)) {
       return { errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code, topics: [] }
     }
-    const allowed = new Set(topics.filter(({ name }) => access.isAllowed('READ', 'TOPIC', name)))
-    // Checked once, because a topic may be created or deleted while the coordinator writes.
-    const known = new Map<object, { topic: string; partition: number }>()
-    for (const { name: topic, partitions } of allowed) {
+    const allowedTopics = new Set(topics.filter(({ name }) => access.isAllowed('READ', 'TOPIC', name)))
+    // Existence is checked only once, because a topic may be created or deleted while the coordinator writes.
+    const existingPartitions = new Map<object, { topic: string; partition: number }>()
+    for (const { name: topic, partitions } of allowedTopics) {
       for (const entry of partitions)
-        if (exists(topic, entry.partitionIndex)) known.set(entry, { topic, partition: entry.partitionIndex })
+        if (exists(topic, entry.partitionIndex))
+          existingPartitions.set(entry, { topic, partition: entry.partitionIndex })
     }
     try {
-      const errors = (await groups.deleteOffsets(groupId, [...known.values()])).values()
+      const errors = (await groups.deleteOffsets(groupId, [...existingPartitions.values()])).values()
       const responses = topics.map(topic => ({
         name: topic.name,
         partitions: topic.partitions.map(entry => {
           const { partitionIndex } = entry
-          if (!allowed.has(topic)) return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
-          const error = known.has(entry) ? errors.next().value : undefined
+          if (!allowedTopics.has(topic)) return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
+          const error = existingPartitions.has(entry) ? errors.next().value : undefined
           return { partitionIndex, errorCode: Errors[error ?? 'UNKNOWN_TOPIC_OR_PARTITION'].code }
         })
       }))

@@ -15,17 +15,17 @@ import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
-const EXACT = 0
-const DEFAULT = 1
-const ANY = 2
-const TYPES = ['user', 'client-id']
+const MATCH_EXACT = 0
+const MATCH_DEFAULT = 1
+const MATCH_ANY = 2
+const ENTITY_TYPES = ['user', 'client-id']
 
 type Component = DescribeClientQuotasRequest['components'][number]
 
 export function describeClientQuotasHandler({ image }: Services<'image'>): HandlerOf<typeof describeClientQuotasApi> {
   return handler(describeClientQuotasApi, ({ components, strict }, { access }) => {
     if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return { ...CLUSTER_DENIED, entries: null }
-    const problem = problemOf(components)
+    const problem = validateFilter(components)
     if (problem !== null) return { ...problem, entries: null }
     const entries = Array.from(image.quotas.all(), ({ entity, values }) => ({
       entity: inKafkaOrder(partsOf(entity)),
@@ -63,18 +63,18 @@ function partsOf({ user, clientId }: QuotaEntity): EntityPart[] {
   return parts
 }
 
-function problemOf(components: readonly Component[]): ApiError | null {
-  const seen = new Set<string>()
+function validateFilter(components: readonly Component[]): ApiError | null {
+  const seenTypes = new Set<string>()
   for (const { entityType, matchType, match } of components) {
-    if (seen.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)
-    seen.add(entityType)
+    if (seenTypes.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)
+    seenTypes.add(entityType)
     // Kafka also has IP quotas. A filter for them is valid here, and matches nothing.
-    if (!TYPES.includes(entityType) && entityType !== 'ip') {
+    if (!ENTITY_TYPES.includes(entityType) && entityType !== 'ip') {
       return { errorCode: Errors.UNSUPPORTED_VERSION.code, errorMessage: `unsupported entity type ${entityType}` }
     }
-    if (matchType === EXACT && match === null) return invalid('an exact match requires an entity name')
-    if (matchType !== EXACT && match !== null) return invalid('only an exact match may have an entity name')
-    if (![EXACT, DEFAULT, ANY].includes(matchType)) return invalid(`unknown match type ${matchType}`)
+    if (matchType === MATCH_EXACT && match === null) return invalid('an exact match requires an entity name')
+    if (matchType !== MATCH_EXACT && match !== null) return invalid('only an exact match may have an entity name')
+    if (![MATCH_EXACT, MATCH_DEFAULT, MATCH_ANY].includes(matchType)) return invalid(`unknown match type ${matchType}`)
   }
   return null
 }
@@ -85,7 +85,7 @@ function matches(entity: readonly EntityPart[], components: readonly Component[]
   return components.every(({ entityType, matchType, match }) => {
     const part = entity.find(each => each.entityType === entityType)
     if (part === undefined) return false
-    if (matchType === EXACT) return part.entityName === match
-    return matchType === DEFAULT ? part.entityName === null : true
+    if (matchType === MATCH_EXACT) return part.entityName === match
+    return matchType === MATCH_DEFAULT ? part.entityName === null : true
   })
 }

@@ -18,11 +18,11 @@ export function describeUserScramCredentialsHandler({
       return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), results: [] }
     }
     const names = (users ?? []).map(({ name }) => name)
-    const seen = new Set<string>()
-    const repeated = new Set<string>()
-    for (const name of names) (seen.has(name) ? repeated : seen).add(name)
-    const requested = names.length === 0 ? image.scramUsers.names() : seen
-    const results = Array.from(requested, user => describe(image, user, repeated.has(user)))
+    const seenNames = new Set<string>()
+    const duplicateNames = new Set<string>()
+    for (const name of names) (seenNames.has(name) ? duplicateNames : seenNames).add(name)
+    const requestedNames = names.length === 0 ? image.scramUsers.names() : seenNames
+    const results = Array.from(requestedNames, user => describe(image, user, duplicateNames.has(user)))
     return { errorCode: Errors.NONE.code, errorMessage: null, results }
   })
 }

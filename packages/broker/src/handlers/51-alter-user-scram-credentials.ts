@@ -23,13 +23,15 @@ export function alterUserScramCredentialsHandler({
 }
 
 function changesOf({ deletions, upsertions }: AlterUserScramCredentialsRequest): readonly ScramChange[] {
-  const deleted = deletions.map(({ name: user, mechanism }): ScramChange => {
+  const deleteChanges = deletions.map(({ name: user, mechanism }): ScramChange => {
     return { user, mechanism: SCRAM_CODES.get(mechanism) ?? null, credential: null }
   })
-  const set = upsertions.map(({ name: user, mechanism: code, iterations, salt, saltedPassword }): ScramChange => {
-    const mechanism = SCRAM_CODES.get(code) ?? null
-    const credential = credentialOf(mechanism ?? 'SCRAM-SHA-256', { saltedPassword, salt, iterations })
-    return { user, mechanism, credential }
-  })
-  return [...deleted, ...set]
+  const upsertChanges = upsertions.map(
+    ({ name: user, mechanism: code, iterations, salt, saltedPassword }): ScramChange => {
+      const mechanism = SCRAM_CODES.get(code) ?? null
+      const credential = credentialOf(mechanism ?? 'SCRAM-SHA-256', { saltedPassword, salt, iterations })
+      return { user, mechanism, credential }
+    }
+  )
+  return [...deleteChanges, ...upsertChanges]
 }

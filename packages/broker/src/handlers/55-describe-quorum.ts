@@ -8,7 +8,7 @@ import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
 /** Kafka's name for the metadata log. */
-const TOPIC = '__cluster_metadata'
+const METADATA_TOPIC = '__cluster_metadata'
 
 /** From this version on, the response has each member's directory id and endpoints (KIP-853). */
 const DIRECTORY_ID_VERSION = 2
@@ -37,7 +37,7 @@ export function describeQuorumHandler(
       topics: topics.map(({ topicName, partitions }) => ({
         topicName,
         partitions: partitions.map(({ partitionIndex }) =>
-          topicName === TOPIC && partitionIndex === 0
+          topicName === METADATA_TOPIC && partitionIndex === 0
             ? quorumPartition(description, hasDirectoryIds)
             : unknownPartition(partitionIndex)
         )

@@ -13,7 +13,7 @@ type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
 const UPGRADE = 1
 const DOWNGRADES: ReadonlySet<number> = new Set([2, 3])
-const DONE: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
+const SUCCESS: ApiError = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
 
@@ -24,11 +24,11 @@ export function updateFeaturesHandler(services: UpdateFeaturesServices): Handler
     }
     const { errorCode, errorMessage } =
       validateUpdates(featureUpdates, services.versions()) ?? (await update(services, featureUpdates, validateOnly))
-    const isDone = errorCode === Errors.NONE.code
+    const isSuccess = errorCode === Errors.NONE.code
     return {
       errorCode,
-      errorMessage: isDone ? warningOf(featureUpdates) : errorMessage,
-      results: isDone ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
+      errorMessage: isSuccess ? warningOf(featureUpdates) : errorMessage,
+      results: isSuccess ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
     }
   })
 }
@@ -39,7 +39,7 @@ function warningOf(updates: readonly Update[]): string | null {
   return `${SHARE.name}=1 has no effect: the level is ${SHARE.maxVersion}, and dead-letter topics stay enabled`
 }
 
-/** metadata.version comes first, because it is the one that the controller may reject. */
+/** Applies the updates. metadata.version is applied first, because the controller may reject that update. */
 async function update(
   { controller, cluster, versions }: UpdateFeaturesServices,
   updates: readonly Update[],
@@ -47,8 +47,8 @@ async function update(
 ): Promise<ApiError> {
   const level = requestedMetadataLevel(updates)
   if (level !== undefined && level !== levelOf(METADATA, versions())) {
-    const raised = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
-    if (raised.errorCode !== Errors.NONE.code) return { ...raised, errorCode: updateErrorOf(raised.errorCode) }
+    const result = await cluster.raiseVersion({ version: level - METADATA.minVersion, validateOnly })
+    if (result.errorCode !== Errors.NONE.code) return { ...result, errorCode: updateErrorOf(result.errorCode) }
   }
   return updateTransactions(controller, updates, validateOnly)
 }
@@ -69,26 +69,26 @@ async function updateTransactions(
   validateOnly: boolean
 ): Promise<ApiError> {
   const { name: setting } = TRANSACTIONS
-  const requested = updates.findLast(({ feature }) => feature === setting)
-  if (requested === undefined) return DONE
-  const common = { resource: 'broker', validateOnly, isReplacement: false } as const
-  const value = String(requested.maxVersionLevel)
+  const featureUpdate = updates.findLast(({ feature }) => feature === setting)
+  if (featureUpdate === undefined) return SUCCESS
+  const commonFields = { resource: 'broker', validateOnly, isReplacement: false } as const
+  const value = String(featureUpdate.maxVersionLevel)
   const alterations: ConfigAlteration[] = [
-    { ...common, name: '', operations: [{ name: setting, do: 'set', value }] },
+    { ...commonFields, name: '', operations: [{ name: setting, do: 'set', value }] },
     ...[...controller.image.brokers.keys()].map(String).map(name => {
-      return { ...common, name, operations: [{ name: setting, do: 'delete' } as const] }
+      return { ...commonFields, name, operations: [{ name: setting, do: 'delete' } as const] }
     })
   ]
   const outcomes = await controller.alterAllConfigs(alterations)
-  return outcomes.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
+  return outcomes.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? SUCCESS
 }
 
 function validateUpdates(updates: readonly Update[], versions: Versions): ApiError | null {
-  const raisedTo = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
-  // The other features are checked against the metadata.version that the request leaves.
-  const after = { ...versions, protocolVersion: Math.max(versions.protocolVersion, raisedTo) }
-  for (const requested of updates) {
-    const problem = problemOf(requested, requested.feature === METADATA.name ? versions : after)
+  const targetVersion = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
+  // The other features are validated against the metadata.version that applies after this request.
+  const updatedVersions = { ...versions, protocolVersion: Math.max(versions.protocolVersion, targetVersion) }
+  for (const featureUpdate of updates) {
+    const problem = problemOf(featureUpdate, featureUpdate.feature === METADATA.name ? versions : updatedVersions)
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
@@ -103,19 +103,20 @@ function problemOf(
   const feature = FEATURES.find(each => each.name === name)
   if (feature === undefined) return `${name} is not a feature of this broker`
   const { minVersion, maxVersion } = feature
-  const current = levelOf(feature, versions)
-  if (level === current) return null
+  const currentLevel = levelOf(feature, versions)
+  if (level === currentLevel) return null
   // Earlier releases report the same share group features as level 1, so scripts may still request that level.
-  if (feature === SHARE && level === 1 && current > level) return null
+  if (feature === SHARE && level === 1 && currentLevel > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
-  if (level > current && isDowngrade) return `${name} is ${current}: ${level} would not be a downgrade`
-  if (level < current && !isDowngrade) return `${name} is ${current}: ${level} must be requested as a downgrade`
-  if (feature === METADATA) return level > current ? null : `${name} cannot be lowered`
-  if (feature === SHARE && level > current) {
-    const needed = metadataLevelOf(SHARE_GROUP_VERSION)
-    return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${needed}\``
+  if (level > currentLevel && isDowngrade) return `${name} is ${currentLevel}: ${level} would not be a downgrade`
+  if (level < currentLevel && !isDowngrade)
+    return `${name} is ${currentLevel}: ${level} must be requested as a downgrade`
+  if (feature === METADATA) return level > currentLevel ? null : `${name} cannot be lowered`
+  if (feature === SHARE && level > currentLevel) {
+    const requiredLevel = metadataLevelOf(SHARE_GROUP_VERSION)
+    return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${requiredLevel}\``
   }
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

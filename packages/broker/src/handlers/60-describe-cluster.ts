@@ -7,8 +7,8 @@ import { NO_ERROR } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
-const BROKERS = 1
-const CONTROLLERS = 2
+const BROKER_ENDPOINT_TYPE = 1
+const CONTROLLER_ENDPOINT_TYPE = 2
 
 /** Reports the broker addresses of the client's listener. */
 export function describeClusterHandler(services: Services<'nodeId' | 'image'>): HandlerOf<typeof describeClusterApi> {
@@ -16,13 +16,14 @@ export function describeClusterHandler(services: Services<'nodeId' | 'image'>): 
   return handler(describeClusterApi, (request, { session, access }) => {
     const { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers } = request
     const { clusterId, controllerId } = image
-    if (endpointType !== BROKERS) {
-      const error = endpointType === CONTROLLERS ? Errors.UNSUPPORTED_ENDPOINT_TYPE : Errors.INVALID_REQUEST
+    if (endpointType !== BROKER_ENDPOINT_TYPE) {
+      const error =
+        endpointType === CONTROLLER_ENDPOINT_TYPE ? Errors.UNSUPPORTED_ENDPOINT_TYPE : Errors.INVALID_REQUEST
       const errorMessage = `endpoint type ${endpointType} is not supported: this listener is a broker endpoint (1)`
       return { errorCode: error.code, errorMessage, endpointType, clusterId, controllerId: -1, brokers: [] }
     }
-    const shown = [...image.brokers.values()].filter(({ isFenced }) => includeFencedBrokers || !isFenced)
-    const brokers = shown.map(broker => {
+    const listedBrokers = [...image.brokers.values()].filter(({ isFenced }) => includeFencedBrokers || !isFenced)
+    const brokers = listedBrokers.map(broker => {
       const { host, port } = addressOf(broker, session, { nodeId, image })
       return { brokerId: broker.nodeId, host, port, rack: broker.rack, isFenced: broker.isFenced }
     })

@@ -16,14 +16,14 @@ export function describeProducersHandler(
     const topics = await mapSequentially(clock, request.topics, async ({ name, partitionIndexes }) => {
       const isAllowed = access.isAllowed('READ', 'TOPIC', name)
       const describeIfAllowed = (index: number) =>
-        isAllowed ? describePartition(partitions, name, index) : denied(index)
+        isAllowed ? describePartition(partitions, name, index) : unauthorizedResponse(index)
       return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
     })
     return encodeSliced(clock, describeProducersApi, apiVersion, { throttleTimeMs: 0, topics })
   })
 }
 
-function denied(partitionIndex: number): PartitionResponse {
+function unauthorizedResponse(partitionIndex: number): PartitionResponse {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 

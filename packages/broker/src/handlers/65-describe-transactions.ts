@@ -31,17 +31,17 @@ async function describe(
     return errorResponse(transactionalId, 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
   }
   try {
-    const found = await transactions.describe(transactionalId)
-    if (found === null) return errorResponse(transactionalId, 'TRANSACTIONAL_ID_NOT_FOUND')
+    const transaction = await transactions.describe(transactionalId)
+    if (transaction === null) return errorResponse(transactionalId, 'TRANSACTIONAL_ID_NOT_FOUND')
     return {
       errorCode: Errors.NONE.code,
       transactionalId,
-      transactionState: found.state,
-      transactionTimeoutMs: found.timeoutMs,
-      transactionStartTimeMs: found.startedMs,
-      producerId: found.producerId,
-      producerEpoch: found.producerEpoch,
-      topics: Array.from(found.partitions, ([topic, indexes]) => ({ topic, partitions: [...indexes] })).filter(
+      transactionState: transaction.state,
+      transactionTimeoutMs: transaction.timeoutMs,
+      transactionStartTimeMs: transaction.startedMs,
+      producerId: transaction.producerId,
+      producerEpoch: transaction.producerEpoch,
+      topics: Array.from(transaction.partitions, ([topic, indexes]) => ({ topic, partitions: [...indexes] })).filter(
         ({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic)
       )
     }

@@ -15,12 +15,12 @@ export function listTransactionsHandler(
   const { transactions, clock } = services
   return handler(listTransactionsApi, async (request, { apiVersion, access }) => {
     try {
-      const passes = await filterOf(request, clock.wallMs())
-      const isListed = (each: Transaction): boolean =>
-        passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-      const found = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
+      const matchesFilters = await filterOf(request, clock.wallMs())
+      const isListed = (transaction: Transaction): boolean =>
+        matchesFilters(transaction) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', transaction.transactionalId)
+      const matches = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
       const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
-      const transactionStates = found.map(({ transactionalId, producerId, state }) => {
+      const transactionStates = matches.map(({ transactionalId, producerId, state }) => {
         return { transactionalId, producerId, transactionState: state }
       })
       const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
@@ -54,10 +54,10 @@ function* filterInSteps(
   transactions: readonly Transaction[],
   isListed: (transaction: Transaction) => boolean
 ): Generator<void, Transaction[]> {
-  const found: Transaction[] = []
+  const matches: Transaction[] = []
   for (const transaction of transactions) {
-    if (isListed(transaction)) found.push(transaction)
+    if (isListed(transaction)) matches.push(transaction)
     yield
   }
-  return found
+  return matches
 }

@@ -9,9 +9,9 @@ import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
-const CLASSIC = 0
-const CONSUMER = 1
-const HIDDEN_TOPICS = 'describing this group requires the Describe permission on all its assigned topics'
+const CLASSIC_MEMBER_TYPE = 0
+const CONSUMER_MEMBER_TYPE = 1
+const TOPICS_DENIED_MESSAGE = 'describing this group requires the Describe permission on all its assigned topics'
 
 type GroupResponse = ResponseOf<typeof consumerGroupDescribeApi>['groups'][number]
 type MemberResponse = GroupResponse['members'][number]
@@ -26,16 +26,16 @@ export function consumerGroupDescribeHandler(
       if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
         return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
       }
-      const described = await describe(groups, groupId)
-      if (described.errorCode !== Errors.NONE.code) return described
-      if (!mayDescribeTopics(described, access))
-        return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
+      const description = await describe(groups, groupId)
+      if (description.errorCode !== Errors.NONE.code) return description
+      if (!mayDescribeTopics(description, access))
+        return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', TOPICS_DENIED_MESSAGE)
       const isRequested = includeAuthorizedOperations
       const authorizedOperations = isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
-      return { ...described, authorizedOperations }
+      return { ...description, authorizedOperations }
     }
-    const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-    return encodeSliced(clock, consumerGroupDescribeApi, apiVersion, { groups: described })
+    const descriptions = await mapConcurrently(clock, groupIds, describeIfAllowed)
+    return encodeSliced(clock, consumerGroupDescribeApi, apiVersion, { groups: descriptions })
   })
 }
 
@@ -52,11 +52,11 @@ function mayDescribeTopics({ members }: GroupResponse, access: Access): boolean 
 async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupResponse> {
   if (groupId === '') return errorResponse(groupId, 'INVALID_GROUP_ID', 'the group id is empty')
   try {
-    const found = await groups.describeConsumer(groupId)
-    if (found === null) {
+    const group = await groups.describeConsumer(groupId)
+    if (group === null) {
       return errorResponse(groupId, 'GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
     }
-    const { state, epoch, assignmentEpoch, assignor, members } = found
+    const { state, epoch, assignmentEpoch, assignor, members } = group
     return {
       errorCode: Errors.NONE.code,
       groupId,
@@ -83,7 +83,7 @@ function memberResponse(member: ConsumerMemberDescription): MemberResponse {
     subscribedTopicRegex: member.subscribedRegex,
     assignment: { topicPartitions: member.assigned },
     targetAssignment: { topicPartitions: member.target },
-    memberType: member.isClassic ? CLASSIC : CONSUMER
+    memberType: member.isClassic ? CLASSIC_MEMBER_TYPE : CONSUMER_MEMBER_TYPE
   }
 }
 

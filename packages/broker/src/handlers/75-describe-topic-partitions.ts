@@ -22,48 +22,49 @@ export function describeTopicPartitionsHandler(
   services: DescribeTopicPartitionsServices
 ): HandlerOf<typeof describeTopicPartitionsApi> {
   return handler(describeTopicPartitionsApi, (request, { access }) => {
-    const requested = new Set(request.topics.map(({ name }) => name))
+    const requestedNames = new Set(request.topics.map(({ name }) => name))
     const { cursor } = request
-    if (cursor !== null && !isValidCursor(cursor, requested)) return invalidCursorResponse(cursor, requested)
-    return page({ ...services, access }, requested, request)
+    if (cursor !== null && !isValidCursor(cursor, requestedNames)) return invalidCursorResponse(cursor, requestedNames)
+    return buildPage({ ...services, access }, requestedNames, request)
   })
 }
 
 /** A cursor comes from the previous page, so it must name a requested topic, unless all topics are requested. */
-function isValidCursor({ topicName, partitionIndex }: Cursor, requested: ReadonlySet<string>): boolean {
-  return partitionIndex >= 0 && (requested.size === 0 || requested.has(topicName))
+function isValidCursor({ topicName, partitionIndex }: Cursor, requestedNames: ReadonlySet<string>): boolean {
+  return partitionIndex >= 0 && (requestedNames.size === 0 || requestedNames.has(topicName))
 }
 
 /** The response has no top-level error code, so each topic carries the error. */
-function invalidCursorResponse({ topicName }: Cursor, requested: ReadonlySet<string>): Response {
-  const names = requested.size === 0 ? [topicName] : [...requested]
-  return { topics: names.map(name => failed(name, Errors.INVALID_REQUEST.code)) }
+function invalidCursorResponse({ topicName }: Cursor, requestedNames: ReadonlySet<string>): Response {
+  const names = requestedNames.size === 0 ? [topicName] : [...requestedNames]
+  return { topics: names.map(name => errorResponse(name, Errors.INVALID_REQUEST.code)) }
 }
 
-function page(
+function buildPage(
   services: DescribeContext,
-  requested: ReadonlySet<string>,
+  requestedNames: ReadonlySet<string>,
   { cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest
 ): Response {
-  let remaining = Math.max(Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX), 1)
+  let remainingCount = Math.max(Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX), 1)
   const topics: TopicResponse[] = []
-  for (const name of namesFrom(services, requested, cursor)) {
-    if (remaining === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
+  for (const name of namesFrom(services, requestedNames, cursor)) {
+    if (remainingCount === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     if (!services.access.isAllowed('DESCRIBE', 'TOPIC', name)) {
-      topics.push(failed(name, Errors.TOPIC_AUTHORIZATION_FAILED.code))
+      topics.push(errorResponse(name, Errors.TOPIC_AUTHORIZATION_FAILED.code))
       continue
     }
     const topic = services.image.topicByName(name)
     if (topic === undefined) {
-      topics.push(failed(name, missingTopicError(name)))
+      topics.push(errorResponse(name, missingTopicError(name)))
       continue
     }
-    const from = name === cursor?.topicName ? cursor.partitionIndex : 0
-    const partitions = topic.partitions.slice(from, from + remaining)
+    const startIndex = name === cursor?.topicName ? cursor.partitionIndex : 0
+    const partitions = topic.partitions.slice(startIndex, startIndex + remainingCount)
     topics.push(describe(services, topic, partitions))
-    remaining -= partitions.length
-    const next = from + partitions.length
-    if (next < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: next } }
+    remainingCount -= partitions.length
+    const nextIndex = startIndex + partitions.length
+    if (nextIndex < topic.partitions.length)
+      return { topics, nextCursor: { topicName: name, partitionIndex: nextIndex } }
   }
   return { topics, nextCursor: null }
 }
@@ -71,11 +72,14 @@ function page(
 /** The sorted names of the topics to describe, starting at the cursor. */
 function namesFrom(
   { image, access }: DescribeContext,
-  requested: ReadonlySet<string>,
+  requestedNames: ReadonlySet<string>,
   cursor: Cursor | null
 ): string[] {
-  const all = (): string[] => [...image.topics()].map(({ name }) => name)
-  const names = requested.size > 0 ? [...requested] : all().filter(name => access.wouldAllow('DESCRIBE', 'TOPIC', name))
+  const allNames = (): string[] => [...image.topics()].map(({ name }) => name)
+  const names =
+    requestedNames.size > 0
+      ? [...requestedNames]
+      : allNames().filter(name => access.wouldAllow('DESCRIBE', 'TOPIC', name))
   return names.filter(name => cursor === null || name >= cursor.topicName).sort()
 }
 
@@ -102,7 +106,7 @@ function describePartition(
   isOffline: boolean
 ): PartitionResponse {
   const isLeaderless = partition.leader < 0 || isOffline
-  const offline = partition.replicas.filter(id => brokers.get(id)?.isFenced !== false)
+  const offlineIds = partition.replicas.filter(id => brokers.get(id)?.isFenced !== false)
   return {
     errorCode: (isLeaderless ? Errors.LEADER_NOT_AVAILABLE : Errors.NONE).code,
     partitionIndex: partition.index,
@@ -113,10 +117,10 @@ function describePartition(
     // Null is allowed by the protocol and fatal to Kafka's Java client.
     eligibleLeaderReplicas: [...(partition.eligible ?? [])],
     lastKnownElr: [],
-    offlineReplicas: isLeaderless && offline.length === 0 ? [...partition.replicas] : offline
+    offlineReplicas: isLeaderless && offlineIds.length === 0 ? [...partition.replicas] : offlineIds
   }
 }
 
-function failed(name: string, errorCode: number): TopicResponse {
+function errorResponse(name: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId: ZERO_UUID, partitions: [] }
 }

@@ -8,7 +8,7 @@ import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
-const HIDDEN_TOPICS = errorFields(
+const TOPICS_DENIED_ERROR = errorFields(
   'TOPIC_AUTHORIZATION_FAILED',
   'The group is assigned topics that the client is not authorized to describe.'
 )
@@ -20,7 +20,7 @@ export function shareGroupDescribeHandler(
 ): HandlerOf<typeof shareGroupDescribeApi> {
   const { groups, image, clock } = services
   const describe = async (groupId: string, access: Access, withOperations: boolean): Promise<DescribedGroup> => {
-    if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return failure(groupId, GROUP_DENIED)
+    if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return errorResponse(groupId, GROUP_DENIED)
     const { state, epoch, assignor, ...group } = await groups.share.describe(groupId)
     const members = group.members.map(member => {
       const { memberId, rackId, memberEpoch, clientId, clientHost, subscribedTopics: subscribedTopicNames } = member
@@ -29,7 +29,7 @@ export function shareGroupDescribeHandler(
     })
     const topics = members.flatMap(({ assignment }) => assignment.topicPartitions)
     if (topics.some(({ topicName }) => !access.wouldAllow('DESCRIBE', 'TOPIC', topicName))) {
-      return failure(groupId, HIDDEN_TOPICS)
+      return errorResponse(groupId, TOPICS_DENIED_ERROR)
     }
     return {
       ...NO_ERROR,
@@ -44,15 +44,15 @@ export function shareGroupDescribeHandler(
   }
   return handler(shareGroupDescribeApi, async (request, { apiVersion, access }) => {
     const { groupIds, includeAuthorizedOperations } = request
-    const described = await mapConcurrently(clock, groupIds, groupId =>
+    const descriptions = await mapConcurrently(clock, groupIds, groupId =>
       describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
-        failure(groupId, coordinatorErrorFields(error))
+        errorResponse(groupId, coordinatorErrorFields(error))
       )
     )
-    return encodeSliced(clock, shareGroupDescribeApi, apiVersion, { groups: described })
+    return encodeSliced(clock, shareGroupDescribeApi, apiVersion, { groups: descriptions })
   })
 }
 
-function failure(groupId: string, error: ErrorFields): DescribedGroup {
+function errorResponse(groupId: string, error: ErrorFields): DescribedGroup {
   return { ...error, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
 }

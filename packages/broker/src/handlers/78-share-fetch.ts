@@ -17,16 +17,16 @@ import {
 import { partitionKey, ShareSession } from './share/share-session.ts'
 import { OPEN_EPOCH } from './share/share-sessions.ts'
 
-/** The longest that a response waits to keep a client without a session from retrying in a tight loop. */
+/** Maximum delay of a SHARE_SESSION_LIMIT_REACHED response. The delay keeps clients from retrying in a tight loop. */
 const LIMIT_WAIT_MS_MAX = 5_000
 const NO_RECORDS: Buffer = Buffer.alloc(0)
 
 type Response = ResponseOf<typeof shareFetchApi>
 type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
-type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
-  // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
+  // Pipelined: the session's next request ends this request's wait, so that an acknowledgement is not delayed.
   return pipelinedHandler(shareFetchApi, (request, context) => {
     const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
     if (session instanceof ShareSession) return respond(services, { request, context, session })
@@ -51,31 +51,31 @@ function renewalProblem(request: ShareFetchRequest): ShareError | null {
 
 async function respond(services: ShareServices, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
   const { request, session } = call
-  const partitions = new Map<string, readonly [string, Draft]>()
-  const responseOf = (id: SharePartitionId): Draft => {
+  const partitions = new Map<string, readonly [string, MutablePartitionResponse]>()
+  const responseOf = (id: SharePartitionId): MutablePartitionResponse => {
     const entry = partitions.get(partitionKey(id)) ?? [id.topicId, emptyResponse(id.partition)]
     partitions.set(partitionKey(id), entry)
     return entry[1]
   }
   if (request.shareSessionEpoch === OPEN_EPOCH) for (const { id } of session.partitions()) responseOf(id)
-  const [acknowledged, fetched] = await Promise.all([
+  const [ackResults, fetchResults] = await Promise.all([
     acknowledgeAll(services, call),
     new ShareFetchCall(services, call).run()
   ])
-  for (const { id, error } of acknowledged) {
+  for (const { id, error } of ackResults) {
     const response = responseOf(id)
     if (error === null) continue
     const { errorCode, errorMessage } = codeOf(error)
     Object.assign(response, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage })
   }
-  for (const { id, result } of fetched) {
+  for (const { id, result } of fetchResults) {
     const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
   return shareResponse(services, call, partitions.values())
 }
 
-function emptyResponse(partitionIndex: number): Draft {
+function emptyResponse(partitionIndex: number): MutablePartitionResponse {
   return {
     partitionIndex,
     ...codeOf(null),

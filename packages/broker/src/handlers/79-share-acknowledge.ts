@@ -16,8 +16,8 @@ export function shareAcknowledgeHandler(services: ShareServices): HandlerOf<type
     const session = services.shareSessions.next(request, context)
     if (!(session instanceof ShareSession)) return errorResponse(session)
     const call = { request, context, session }
-    const acknowledged = await acknowledgeAll(services, call)
-    const partitions = acknowledged.map(
+    const ackResults = await acknowledgeAll(services, call)
+    const partitions = ackResults.map(
       ({ id, error }) =>
         [id.topicId, { partitionIndex: id.partition, ...codeOf(error), currentLeader: NO_LEADER }] as const
     )

@@ -11,7 +11,7 @@ import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 const LAG_VERSION = 1
 /** After this time without a response from a partition's leader, its lag is unknown. */
 const LEADER_TIMEOUT_MS = 2_000
-const UNKNOWN = { startOffset: -1, leaderEpoch: -1, lag: -1 }
+const UNKNOWN_OFFSETS = { startOffset: -1, leaderEpoch: -1, lag: -1 }
 
 type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
 type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
@@ -25,12 +25,12 @@ export function describeShareGroupOffsetsHandler(
 ): HandlerOf<typeof describeShareGroupOffsetsApi> {
   const { clock } = services
   return handler(describeShareGroupOffsetsApi, async ({ groups }, { apiVersion, access }) => {
-    const described = await mapConcurrently(clock, groups, group =>
+    const descriptions = await mapConcurrently(clock, groups, group =>
       describeGroup(services, group, access, apiVersion >= LAG_VERSION).catch((error: unknown) => {
         return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
       })
     )
-    return encodeSliced(clock, describeShareGroupOffsetsApi, apiVersion, { groups: described })
+    return encodeSliced(clock, describeShareGroupOffsetsApi, apiVersion, { groups: descriptions })
   })
 }
 
@@ -42,7 +42,7 @@ async function describeGroup(
 ): Promise<DescribedGroup> {
   if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return { ...GROUP_DENIED, groupId, topics: [] }
   const byTopic = Map.groupBy(await groups.share.partitions(groupId), ({ topic }) => topic)
-  const requested =
+  const requestedTopics =
     topics ??
     Array.from(byTopic, ([topicName, states]) => ({
       topicName,
@@ -50,20 +50,24 @@ async function describeGroup(
     })).filter(({ topicName }) => access.wouldAllow('DESCRIBE', 'TOPIC', topicName))
   const describeTopic = async ({ topicName, partitions }: RequestedTopic): Promise<DescribedTopic> => {
     if (!access.isAllowed('DESCRIBE', 'TOPIC', topicName)) {
-      const denied = partitions.map(partitionIndex => ({ ...TOPIC_DENIED, ...UNKNOWN, partitionIndex }))
-      return { topicName, topicId: ZERO_UUID, partitions: denied }
+      const denials = partitions.map(partitionIndex => ({ ...TOPIC_DENIED, ...UNKNOWN_OFFSETS, partitionIndex }))
+      return { topicName, topicId: ZERO_UUID, partitions: denials }
     }
     const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
-    const started = (byTopic.get(topicName) ?? []).filter(({ progress }) => progress.startOffset >= 0)
-    const progressOf = new Map(started.map(({ partition, progress }) => [partition, progress]))
-    const measured = withLag ? [...new Set(partitions)].filter(partition => progressOf.has(partition)) : []
-    const ends = await endOffsets(reader, topicName, measured)
-    const described = partitions.map(partitionIndex => {
-      return { ...NO_ERROR, ...offsetsOf(progressOf.get(partitionIndex), ends.get(partitionIndex)), partitionIndex }
+    const initializedStates = (byTopic.get(topicName) ?? []).filter(({ progress }) => progress.startOffset >= 0)
+    const progressOf = new Map(initializedStates.map(({ partition, progress }) => [partition, progress]))
+    const lagPartitions = withLag ? [...new Set(partitions)].filter(partition => progressOf.has(partition)) : []
+    const highWatermarks = await endOffsets(reader, topicName, lagPartitions)
+    const responses = partitions.map(partitionIndex => {
+      return {
+        ...NO_ERROR,
+        ...offsetsOf(progressOf.get(partitionIndex), highWatermarks.get(partitionIndex)),
+        partitionIndex
+      }
     })
-    return { topicName, topicId, partitions: described }
+    return { topicName, topicId, partitions: responses }
   }
-  return { ...NO_ERROR, groupId, topics: await mapConcurrently(clock, requested, describeTopic) }
+  return { ...NO_ERROR, groupId, topics: await mapConcurrently(clock, requestedTopics, describeTopic) }
 }
 
 /** High watermarks by partition, without those whose leader is unavailable. */
@@ -72,19 +76,19 @@ async function endOffsets(
   topic: string,
   partitions: readonly number[]
 ): Promise<ReadonlyMap<number, number>> {
-  const ends = new Map<number, number>()
-  if (partitions.length === 0) return ends
+  const highWatermarks = new Map<number, number>()
+  if (partitions.length === 0) return highWatermarks
   const request = { topic, partitions, timestamp: null }
   const outcomes = await reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS }).catch(asOutcome)
-  for (const [at, partition] of partitions.entries()) {
-    const outcome = outcomes instanceof Error ? undefined : outcomes[at]
-    if (outcome !== undefined && !(outcome instanceof Error)) ends.set(partition, outcome.highWatermark)
+  for (const [index, partition] of partitions.entries()) {
+    const outcome = outcomes instanceof Error ? undefined : outcomes[index]
+    if (outcome !== undefined && !(outcome instanceof Error)) highWatermarks.set(partition, outcome.highWatermark)
   }
-  return ends
+  return highWatermarks
 }
 
-function offsetsOf(progress: ShareProgress | undefined, endOffset: number | undefined): typeof UNKNOWN {
-  if (progress === undefined) return UNKNOWN
+function offsetsOf(progress: ShareProgress | undefined, endOffset: number | undefined): typeof UNKNOWN_OFFSETS {
+  if (progress === undefined) return UNKNOWN_OFFSETS
   const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
   const lag = endOffset === undefined ? -1 : Math.max(0, endOffset - nextOffset) + unfinishedCount
   return { startOffset, leaderEpoch, lag }

@@ -23,7 +23,7 @@ export function alterShareGroupOffsetsHandler(
   const { groups, image } = services
   return handler(alterShareGroupOffsetsApi, async ({ groupId, topics }, { access }) => {
     if (!access.isAllowed('READ', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
-    const accepted = new Map<TopicImage, Map<number, number>>()
+    const offsetsByTopic = new Map<TopicImage, Map<number, number>>()
     const responses = topics.map(({ topicName, partitions }) => {
       const isAllowed = access.isAllowed('READ', 'TOPIC', topicName)
       const topic = isAllowed ? image.topicByName(topicName) : undefined
@@ -31,14 +31,17 @@ export function alterShareGroupOffsetsHandler(
         if (!isAllowed) return { ...TOPIC_DENIED, partitionIndex }
         if (topic?.partitions[partitionIndex] === undefined) return { ...UNKNOWN_PARTITION, partitionIndex }
         if (startOffset < -1) return { ...INVALID_OFFSET, partitionIndex }
-        accepted.set(topic, (accepted.get(topic) ?? new Map<number, number>()).set(partitionIndex, startOffset))
+        offsetsByTopic.set(
+          topic,
+          (offsetsByTopic.get(topic) ?? new Map<number, number>()).set(partitionIndex, startOffset)
+        )
         return { ...NO_ERROR, partitionIndex }
       })
       return { topicName, topicId: topic?.id ?? ZERO_UUID, partitions: results }
     })
     try {
-      const starts = Array.from(accepted, ([topic, offsets]) => ({ topic, offsets }))
-      await groups.share.alterOffsets(groupId, starts)
+      const startOffsets = Array.from(offsetsByTopic, ([topic, offsets]) => ({ topic, offsets }))
+      await groups.share.alterOffsets(groupId, startOffsets)
       return { ...NO_ERROR, responses }
     } catch (error) {
       return { ...coordinatorErrorFields(error), responses: [] }

@@ -19,16 +19,16 @@ export function deleteShareGroupOffsetsHandler(
   const { groups, image } = services
   return handler(deleteShareGroupOffsetsApi, async ({ groupId, topics }, { access }) => {
     if (!access.isAllowed('DELETE', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
-    const checked = topics.map(({ topicName }) => {
+    const resolvedTopics = topics.map(({ topicName }) => {
       if (!access.isAllowed('READ', 'TOPIC', topicName)) return { topicName, topicId: ZERO_UUID, error: TOPIC_DENIED }
       const topicId = image.topicByName(topicName)?.id ?? ZERO_UUID
       return { topicName, topicId, error: topicId === ZERO_UUID ? UNKNOWN_PARTITION : null }
     })
     try {
-      const topicIds = checked.flatMap(({ topicId, error }) => (error === null ? [topicId] : []))
-      const deleted = await groups.share.deleteOffsets(groupId, topicIds)
-      const responses = checked.map(({ error, ...topic }) => {
-        return { ...topic, ...(error ?? (deleted.has(topic.topicId) ? NO_ERROR : NO_STATE)) }
+      const topicIds = resolvedTopics.flatMap(({ topicId, error }) => (error === null ? [topicId] : []))
+      const deletedIds = await groups.share.deleteOffsets(groupId, topicIds)
+      const responses = resolvedTopics.map(({ error, ...topic }) => {
+        return { ...topic, ...(error ?? (deletedIds.has(topic.topicId) ? NO_ERROR : NO_STATE)) }
       })
       return { ...NO_ERROR, responses }
     } catch (error) {

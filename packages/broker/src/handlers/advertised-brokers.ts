@@ -18,7 +18,7 @@ const ADMIN_CLIENTS: ReadonlySet<string> = new Set(['apache-kafka-java', 'stream
 export class AdvertisedBrokers {
   readonly #image: Pick<MetadataImage, 'brokers'>
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** For each broker seen live since this one started: when it went down, or null while it is live. */
+  /** When each broker was fenced, or null while it is live. Omits brokers that this process has never seen live. */
   readonly #fencedAtMs = new Map<number, number | null>()
 
   constructor(controller: Pick<Commands, 'image' | 'onImage'>, clock: Pick<Clock, 'monotonicMs'>) {
@@ -33,8 +33,10 @@ export class AdvertisedBrokers {
 
   /** The live brokers and, for most requests, the recently fenced ones. `isBrokersOnly`: no topic is requested. */
   listFor({ software }: Pick<Session, 'software'>, isBrokersOnly: boolean): readonly RegisteredBroker[] {
-    const all = this.#list()
-    return isBrokersOnly && ADMIN_CLIENTS.has(software?.name ?? '') ? all.filter(({ isFenced }) => !isFenced) : all
+    const brokers = this.#list()
+    return isBrokersOnly && ADMIN_CLIENTS.has(software?.name ?? '')
+      ? brokers.filter(({ isFenced }) => !isFenced)
+      : brokers
   }
 
   #list(): readonly RegisteredBroker[] {
@@ -70,7 +72,7 @@ export function addressOf(
   { listener, advertised }: Session,
   { nodeId, image }: LocalBroker
 ): Endpoint {
-  const registered = broker.endpoints?.[listener] ?? broker
-  if (broker.nodeId !== nodeId) return registered
-  return image.brokers.size === 1 || registered.port <= 0 ? advertised : registered
+  const registeredEndpoint = broker.endpoints?.[listener] ?? broker
+  if (broker.nodeId !== nodeId) return registeredEndpoint
+  return image.brokers.size === 1 || registeredEndpoint.port <= 0 ? advertised : registeredEndpoint
 }

@@ -22,25 +22,27 @@ export async function alterResources<R extends NamedResource>(
 ): Promise<AlteredResource[]> {
   const { controller, nodeId, clock, access } = services
   const resolveOptions = { image: controller.image, nodeId, access, operation: 'ALTER_CONFIGS' } as const
-  const repeated = repeatedResources(resources)
+  const duplicateKeys = repeatedResources(resources)
   const alterBatch = async (requests: readonly R[]): Promise<AlteredResource[]> => {
     const alterations = requests.map((request): ConfigAlteration | ApiError => {
-      if (repeated.has(resourceKey(request))) return invalid('the resource appears twice in the request')
+      if (duplicateKeys.has(resourceKey(request))) return invalid('the resource appears twice in the request')
       const target = resolveResource(request, resolveOptions)
       if ('errorCode' in target) return target
       const change = parse(request)
       return 'errorCode' in change ? change : { ...target, ...change, validateOnly }
     })
-    for (const [at, each] of alterations.entries()) {
-      if ('errorCode' in each || each.resource !== 'broker') continue
-      const problem = (await services.localProblem?.(each)) ?? null
-      if (problem !== null) alterations[at] = invalidConfig(problem)
+    for (const [index, alteration] of alterations.entries()) {
+      if ('errorCode' in alteration || alteration.resource !== 'broker') continue
+      const problem = (await services.localProblem?.(alteration)) ?? null
+      if (problem !== null) alterations[index] = invalidConfig(problem)
     }
-    const valid = alterations.filter((each): each is ConfigAlteration => !('errorCode' in each))
-    const altered = (await controller.alterAllConfigs(valid)).values()
+    const validAlterations = alterations.filter(
+      (alteration): alteration is ConfigAlteration => !('errorCode' in alteration)
+    )
+    const results = (await controller.alterAllConfigs(validAlterations)).values()
     return requests.map(({ resourceType, resourceName }, i) => {
       const change = alterations[i] as (typeof alterations)[number]
-      const result = 'errorCode' in change ? change : (altered.next().value as ApiError)
+      const result = 'errorCode' in change ? change : (results.next().value as ApiError)
       return { resourceType, resourceName, ...resultFields(result) }
     })
   }

@@ -10,20 +10,24 @@ const OPERATIONS = {
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS']
 } as const satisfies Readonly<Record<string, readonly Operation[]>>
 
-type Kind = keyof typeof OPERATIONS
+type ResourceKind = keyof typeof OPERATIONS
 
-/** Bits of Kafka's `AclOperation` codes. */
-const bits = (operations: readonly Operation[]): number =>
-  operations.reduce((all, operation) => all | (1 << OPERATION_CODES[operation]), 0)
+/** Converts operations to a bitmask of Kafka's `AclOperation` codes. */
+const toBitmask = (operations: readonly Operation[]): number =>
+  operations.reduce((mask, operation) => mask | (1 << OPERATION_CODES[operation]), 0)
 
-const ALL = { CLUSTER: bits(OPERATIONS.CLUSTER), TOPIC: bits(OPERATIONS.TOPIC), GROUP: bits(OPERATIONS.GROUP) }
+const ALL_OPERATION_BITS = {
+  CLUSTER: toBitmask(OPERATIONS.CLUSTER),
+  TOPIC: toBitmask(OPERATIONS.TOPIC),
+  GROUP: toBitmask(OPERATIONS.GROUP)
+}
 
 /** Kafka's value for a request that does not ask for the authorized operations. */
 export const OPERATIONS_OMITTED = -2147483648
 
-export function authorizedOperationsOf(access: Access, kind: Kind, name: string): number {
-  if (access === OPEN_ACCESS) return ALL[kind]
-  return bits(OPERATIONS[kind].filter(operation => access.wouldAllow(operation, kind, name)))
+export function authorizedOperationsOf(access: Access, kind: ResourceKind, name: string): number {
+  if (access === OPEN_ACCESS) return ALL_OPERATION_BITS[kind]
+  return toBitmask(OPERATIONS[kind].filter(operation => access.wouldAllow(operation, kind, name)))
 }
 
 /** A client without Describe on the cluster gets no operations. */

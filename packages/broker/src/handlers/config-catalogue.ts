@@ -64,14 +64,15 @@ export function describeSettings(
 export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
   const { config, image } = options
   const layers = (): DynamicLayers => dynamicLayers(config, image)
-  let described = layers()
-  let defaults = describeTopicDefaults(config, described)
+  let cachedLayers = layers()
+  let defaults = describeTopicDefaults(config, cachedLayers)
   // A change of dynamic settings replaces the maps of the image; until then all topics share one description.
   const topicDefaults = (): readonly DescribedSetting[] => {
-    const now = layers()
-    if (now.broker === described.broker && now.clusterDefault === described.clusterDefault) return defaults
-    described = now
-    defaults = describeTopicDefaults(config, now)
+    const currentLayers = layers()
+    if (currentLayers.broker === cachedLayers.broker && currentLayers.clusterDefault === cachedLayers.clusterDefault)
+      return defaults
+    cachedLayers = currentLayers
+    defaults = describeTopicDefaults(config, currentLayers)
     return defaults
   }
   /** The default of min.insync.replicas depends on the topic's replication factor. */
@@ -90,7 +91,7 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
   }
 }
 
-/** `row`: the broker's setting. */
+/** Describes the min.insync.replicas that a topic inherits. `row` describes the broker's setting. */
 function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
   const brokerValue = row.source === ConfigSource.default ? null : Number(row.value)
   const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, brokerValue) : brokerValue

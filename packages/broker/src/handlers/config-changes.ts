@@ -41,10 +41,12 @@ function resultOf(
   if (operation.do === 'set') return operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
-  const present = splitList(override ?? row.value ?? '')
-  const named = splitList(operation.value)
+  const currentItems = splitList(override ?? row.value ?? '')
+  const operandItems = splitList(operation.value)
   const result =
-    operation.do === 'append' ? [...new Set([...present, ...named])] : present.filter(item => !named.includes(item))
+    operation.do === 'append'
+      ? [...new Set([...currentItems, ...operandItems])]
+      : currentItems.filter(item => !operandItems.includes(item))
   return result.join(',')
 }
 

@@ -12,7 +12,7 @@ import { errorFields, invalid } from './errors.ts'
 /** Kafka's `ConfigResource.Type` codes. */
 export const ResourceTypes = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const
 
-/** What a request names: a topic, a group, this broker, or with the empty name the defaults of all brokers. */
+/** The resource that a request names: a topic, a group or this broker. Broker "" is the cluster-wide default. */
 export interface ConfigTarget {
   readonly resource: ConfigResource
   readonly name: string
@@ -31,12 +31,12 @@ export interface ResolveOptions {
   readonly operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS'
 }
 
-/** The resource that a request means, or why this broker cannot serve it. */
+/** Resolves and authorizes the requested resource. Returns an error if this broker cannot serve it. */
 export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | ApiError {
   const { resourceType, resourceName: name } = request
   const { image, nodeId } = options
-  const denied = authorizationError(request, options)
-  if (denied !== null) return denied
+  const denial = authorizationError(request, options)
+  if (denial !== null) return denial
   if (resourceType === ResourceTypes.TOPIC) {
     if (image.topicByName(name) !== undefined) return { resource: 'topic', name }
     if (name === '') return invalid('a topic name is required: topics have no default resource')
@@ -77,14 +77,14 @@ function authorizationError(
 
 /** The keys of the resources that appear more than once. The result of altering them would depend on the order. */
 export function repeatedResources(resources: readonly NamedResource[]): ReadonlySet<string> {
-  const seen = new Set<string>()
-  const repeated = new Set<string>()
+  const seenKeys = new Set<string>()
+  const duplicateKeys = new Set<string>()
   for (const resource of resources) {
     const key = resourceKey(resource)
-    if (seen.has(key)) repeated.add(key)
-    seen.add(key)
+    if (seenKeys.has(key)) duplicateKeys.add(key)
+    seenKeys.add(key)
   }
-  return repeated
+  return duplicateKeys
 }
 
 export function resourceKey({ resourceType, resourceName }: NamedResource): string {

@@ -81,14 +81,17 @@ export interface UnconfirmedResponse {
 }
 
 /**
- * Overwrites the responses of stale leaders with a retriable error and the fields of `cleared`. Costs one request to
+ * Overwrites the responses of stale leaders with a retriable error and `clearedFields`. Costs one request to
  * the controller, however many partitions there are.
  */
-export async function confirmLeaders(responses: readonly UnconfirmedResponse[], cleared: object = {}): Promise<void> {
-  const replicated = responses.filter(({ leader }) => leader.inSync !== null)
-  const isUpToDate = await replicated[0]?.leader.inSync?.isUpToDate()
-  for (const { leader, response } of replicated) {
+export async function confirmLeaders(
+  responses: readonly UnconfirmedResponse[],
+  clearedFields: object = {}
+): Promise<void> {
+  const replicatedResponses = responses.filter(({ leader }) => leader.inSync !== null)
+  const isUpToDate = await replicatedResponses[0]?.leader.inSync?.isUpToDate()
+  for (const { leader, response } of replicatedResponses) {
     const error = leader.endedBy ?? (isUpToDate === true ? null : 'NOT_LEADER_OR_FOLLOWER')
-    if (error !== null) Object.assign(response, cleared, { errorCode: Errors[error].code })
+    if (error !== null) Object.assign(response, clearedFields, { errorCode: Errors[error].code })
   }
 }

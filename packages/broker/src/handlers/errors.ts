@@ -21,7 +21,7 @@ export const GROUP_DENIED = errorFields('GROUP_AUTHORIZATION_FAILED', 'Group aut
 export const TOPIC_DENIED = errorFields('TOPIC_AUTHORIZATION_FAILED', 'Topic authorization failed.')
 export const UNKNOWN_PARTITION = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The topic or partition does not exist.')
 
-/** Rethrows any other error, which is a bug. */
+/** Converts a CoordinatorError to response fields. Rethrows any other error, which is a bug. */
 export function coordinatorErrorFields(error: unknown): ErrorFields {
   if (error instanceof CoordinatorError) return errorFields(error.errorName, error.message)
   throw error

@@ -1,7 +1,7 @@
 // The feature flags that clients and tools see, and the levels that this broker supports.
 import { LATEST_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 
-/** A part of the protocol that a cluster as a whole uses at one level, or not at all (KIP-584). */
+/** A feature flag (KIP-584). All brokers of a cluster use the same level of the feature. */
 export interface Feature {
   readonly name: string
   readonly minVersion: number

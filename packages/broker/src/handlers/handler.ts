@@ -6,7 +6,7 @@ import type { Session } from '../security/session.ts'
 /** How a delayed request ended: its condition was met, or it timed out. */
 export type WaitResult = 'satisfied' | 'expired'
 
-/** What a handler may know about the request besides its body. One fixed shape for all requests. */
+/** The connection state and callbacks that a handler gets with each request. All requests use one object shape. */
 export interface RequestContext {
   readonly apiVersion: number
   /** Empty when the client sent null. */

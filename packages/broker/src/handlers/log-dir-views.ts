@@ -17,14 +17,14 @@ export function logDirViews(
 ): readonly LogDirView[] {
   return views.map(({ path, error, space }, index) => {
     const directory = directories[index]
-    const opened = directory === undefined ? [] : [...partitions.in(directory)]
-    const futures = directory === undefined ? [] : mover.futuresIn(directory)
+    const replicas = directory === undefined ? [] : [...partitions.in(directory)]
+    const futureReplicas = directory === undefined ? [] : mover.futuresIn(directory)
     return {
       path: resolve(path),
       errorCode: error === null ? Errors.NONE.code : Errors.KAFKA_STORAGE_ERROR.code,
       totalBytes: space?.totalBytes ?? -1,
       usableBytes: space?.availableBytes ?? -1,
-      partitions: [...opened.map(currentView), ...futures.map(futureView)]
+      partitions: [...replicas.map(currentView), ...futureReplicas.map(futureView)]
     }
   })
 }

@@ -30,10 +30,10 @@ export interface ParseOptions extends Pick<RequestContext, 'access'> {
   readonly requestError: ErrorName | null
 }
 
-export function parseCommits(requested: readonly TopicRequest[], options: ParseOptions): ParsedCommits {
+export function parseCommits(requestedTopics: readonly TopicRequest[], options: ParseOptions): ParsedCommits {
   const commits: PartitionCommit[] = []
-  const pending: { partitionIndex: number; errorCode: number }[] = []
-  const topics = requested.map(({ name, topicId, partitions }): TopicResponse => {
+  const pendingResponses: { partitionIndex: number; errorCode: number }[] = []
+  const topics = requestedTopics.map(({ name, topicId, partitions }): TopicResponse => {
     const topic = options.requestError ?? resolveTopic({ name, topicId }, options)
     const responses = partitions.map(partition => {
       const response = { partitionIndex: partition.partitionIndex, errorCode: Errors.NONE.code }
@@ -42,14 +42,14 @@ export function parseCommits(requested: readonly TopicRequest[], options: ParseO
         response.errorCode = Errors.UNKNOWN_TOPIC_OR_PARTITION.code
       } else {
         commits.push(commitOf(topic, partition))
-        pending.push(response)
+        pendingResponses.push(response)
       }
       return response
     })
     return { ...(options.isById ? { topicId } : { name }), partitions: responses }
   })
   const setErrors = (errors: readonly ErrorName[]): void => {
-    for (const [i, response] of pending.entries()) response.errorCode = Errors[errors[i] ?? 'NONE'].code
+    for (const [i, response] of pendingResponses.entries()) response.errorCode = Errors[errors[i] ?? 'NONE'].code
   }
   return { commits, topics, setErrors }
 }

@@ -79,7 +79,7 @@ export interface SchemaChecks {
   checkLater(topic: string, rules: SchemaRules, batch: Buffer): Promise<void>
 }
 
-/** Serves followers. Null: the connection is not authenticated as the broker that the request names (CVE-2018-1288). */
+/** Handles a follower's fetch. Returns null if the connection is not authenticated as that broker (CVE-2018-1288). */
 export type FollowerFetches = (
   request: FetchRequest,
   context: RequestContext

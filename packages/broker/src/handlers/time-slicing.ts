@@ -18,8 +18,8 @@ export async function mapSequentially<T, R>(
   for (const item of items) {
     const result = action(item)
     results.push(result instanceof Promise ? await result : result)
-    const next = pause()
-    if (next !== null) await next
+    const nextTurn = pause()
+    if (nextTurn !== null) await nextTurn
   }
   return results
 }
@@ -58,5 +58,5 @@ export async function encodeSliced<Res>(
 }
 
 export function* batchesOf<T>(items: readonly T[], size: number): Generator<readonly T[], void> {
-  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
+  for (let start = 0; start < items.length; start += size) yield items.slice(start, start + size)
 }

@@ -6,7 +6,7 @@ import type { TransactionRouter } from '../coordinator/transaction/transaction-r
 import type { Replica } from '../replica/replica.ts'
 
 /** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */
-const IMPLICIT_SINCE = 12
+const IMPLICIT_ADD_SINCE = 12
 
 export type TransactionVerifier = Pick<TransactionRouter, 'verify' | 'addPartitions'>
 
@@ -36,9 +36,9 @@ export async function verifyWithCoordinator(
   callCoordinator: () => Promise<void>
 ): Promise<number> {
   for (;;) {
-    const before = admission()
+    const initialAdmission = admission()
     await callCoordinator()
-    if (admission() === before) return before
+    if (admission() === initialAdmission) return initialAdmission
   }
 }
 
@@ -47,7 +47,7 @@ export class TransactionStart {
   readonly #transactions: TransactionVerifier
   readonly #transactionalId: string
   readonly #isImplicit: boolean
-  #pending: PartitionBatch | null = null
+  #pendingBatch: PartitionBatch | null = null
 
   constructor(
     transactions: TransactionVerifier,
@@ -55,7 +55,7 @@ export class TransactionStart {
   ) {
     this.#transactions = transactions
     this.#transactionalId = transactionalId
-    this.#isImplicit = apiVersion >= IMPLICIT_SINCE
+    this.#isImplicit = apiVersion >= IMPLICIT_ADD_SINCE
   }
 
   /**
@@ -92,23 +92,23 @@ export class TransactionStart {
   /** Batches the partitions of one request, so that the coordinator writes a single record for them. */
   #addPartition(producer: ProducerIdAndEpoch, topic: string, index: number): Promise<void> {
     const { producerId, producerEpoch } = producer
-    const current = this.#pending
-    const isSame = current?.producerId === producerId && current.producerEpoch === producerEpoch
-    const pending = isSame ? current : this.#startBatch(producer)
-    const indexes = pending.partitions.get(topic) ?? new Set()
-    pending.partitions.set(topic, indexes.add(index))
-    return pending.added
+    const currentBatch = this.#pendingBatch
+    const isSameProducer = currentBatch?.producerId === producerId && currentBatch.producerEpoch === producerEpoch
+    const pendingBatch = isSameProducer ? currentBatch : this.#startBatch(producer)
+    const indexes = pendingBatch.partitions.get(topic) ?? new Set()
+    pendingBatch.partitions.set(topic, indexes.add(index))
+    return pendingBatch.added
   }
 
   #startBatch(producer: ProducerIdAndEpoch): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
     // Deferred by a microtask, so that the request's other partitions can join the batch.
     const added = Promise.resolve().then(() => {
-      if (this.#pending === pending) this.#pending = null
+      if (this.#pendingBatch === pendingBatch) this.#pendingBatch = null
       return this.#transactions.addPartitions(this.#transactionalId, producer, { partitions, version: 2 })
     })
-    const pending: PartitionBatch = { ...producer, partitions, added }
-    this.#pending = pending
-    return pending
+    const pendingBatch: PartitionBatch = { ...producer, partitions, added }
+    this.#pendingBatch = pendingBatch
+    return pendingBatch
   }
 }

@@ -24,9 +24,9 @@ export async function trimRemoteLogs(
   const results = await changeRemoteLogs(controller, changes)
   await controller.applied()
   const errors = new Map<Leadership, ErrorName>()
-  for (const [at, leader] of [...offsets.keys()].entries()) {
+  for (const [position, leader] of [...offsets.keys()].entries()) {
     if ('errorCode' in results) errors.set(leader, 'REQUEST_TIMED_OUT')
-    else if (results[at] !== 'NONE') errors.set(leader, 'NOT_LEADER_OR_FOLLOWER')
+    else if (results[position] !== 'NONE') errors.set(leader, 'NOT_LEADER_OR_FOLLOWER')
   }
   return errors
 }

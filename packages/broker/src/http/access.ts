@@ -28,12 +28,12 @@ export function tokenError(route: Route, tokens: TokenCheck, authorization: stri
 }
 
 const LOCAL_ADDRESS = /^(::ffff:)?127\.|^::1$/
-/** The Host of a local browser. A DNS rebinding attack sends another one. */
+/** Matches the Host header that a local browser sends. A DNS rebinding attack sends a different host. */
 const LOCAL_HOST = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/i
 
 /**
- * A token is trusted from anywhere. While none is configured, local callers are, except for a local proxy and a page of
- * another site in a local browser. By default nginx adds no forwarding header, but it speaks HTTP/1.0, unlike browsers.
+ * Trusts a valid token from any address. If no token is configured, trusts local callers, except proxies and
+ * cross-site requests. By default nginx adds no forwarding header, so it is recognized by its use of HTTP/1.0.
  */
 export function trustOf({ headers, socket, httpVersion }: IncomingMessage, tokens: TokenCheck): Trust {
   if (tokens.isConfigured) return tokens.accepts(headers.authorization) ? 'trusted' : 'token-needed'

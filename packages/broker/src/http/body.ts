@@ -83,8 +83,8 @@ export async function send(delivery: Delivery, result: AdminResponse): Promise<n
 async function sendPieces(response: ServerResponse, pieces: Pieces): Promise<number> {
   const bytes = lengthOf(pieces)
   response.setHeader('Content-Length', bytes)
-  for (const [at, piece] of pieces.entries()) {
-    if (at > 0) await nextTurn()
+  for (const [index, piece] of pieces.entries()) {
+    if (index > 0) await nextTurn()
     if (response.destroyed) break
     // Encode the piece now. Otherwise the socket would later encode all buffered strings in one turn.
     response.write(typeof piece === 'string' ? Buffer.from(piece) : piece)
@@ -99,14 +99,14 @@ function lengthOf(pieces: Pieces): number {
 
 async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8Array | string>): Promise<number> {
   let bytes = 0
-  async function* counted(): AsyncGenerator<Uint8Array | string> {
+  async function* countBytes(): AsyncGenerator<Uint8Array | string> {
     for await (const part of stream) {
       bytes += Buffer.byteLength(part)
       yield part
     }
   }
   try {
-    await pipeline(Readable.from(counted()), response, { signal: AbortSignal.timeout(STREAM_MS_MAX) })
+    await pipeline(Readable.from(countBytes()), response, { signal: AbortSignal.timeout(STREAM_MS_MAX) })
   } catch {
     // The client disconnected or timed out, or the source failed. The missing last chunk shows the truncation.
     response.destroy()
@@ -114,19 +114,19 @@ async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8A
   return bytes
 }
 
-/** Further entries of the header are ignored. */
+/** Maximum number of Accept-Encoding entries that are parsed. */
 const CODINGS_MAX = 32
 
 /** Whether an `Accept-Encoding` header allows gzip, by name or with `*`. */
 export function acceptsGzip(acceptEncoding: string | undefined): boolean {
-  let any = 0
+  let wildcardQuality = 0
   for (const coding of (acceptEncoding ?? '').split(',', CODINGS_MAX)) {
     const [name = '', ...parameters] = coding.split(';').map(part => part.trim().toLowerCase())
     const quality = Number(parameters.find(parameter => parameter.startsWith('q='))?.slice(2) ?? '1')
     if (name === 'gzip' || name === 'x-gzip') return quality > 0
-    if (name === '*') any = quality
+    if (name === '*') wildcardQuality = quality
   }
-  return any > 0
+  return wildcardQuality > 0
 }
 
 /** Compresses a text in the thread pool, once for all clients. At the fastest level, 4 MB become 0.4 MB in 30 ms. */
@@ -134,9 +134,9 @@ export class GzipCache {
   readonly #cache = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
 
   of(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
-    let compressed = this.#cache.get(pieces)
-    if (compressed === undefined) this.#cache.set(pieces, (compressed = compress(pieces)))
-    return compressed
+    let gzipChunks = this.#cache.get(pieces)
+    if (gzipChunks === undefined) this.#cache.set(pieces, (gzipChunks = compress(pieces)))
+    return gzipChunks
   }
 }
 

@@ -79,7 +79,7 @@ export function detectProtocol(firstBytes: Buffer): 'kafka' | 'tls' | 'unknown' 
   const frameBytes = firstBytes.readInt32BE(0)
   const apiKey = firstBytes.readInt16BE(4)
   const apiVersion = firstBytes.readInt16BE(6)
-  const isPlausible = frameBytes >= FRAME_BYTES_MIN && frameBytes <= FRAME_BYTES_MAX
-  const isRequest = apiKey >= 0 && apiKey <= API_KEY_MAX && apiVersion >= 0 && apiVersion <= API_VERSION_MAX
-  return isPlausible && isRequest ? 'kafka' : 'unknown'
+  const hasValidLength = frameBytes >= FRAME_BYTES_MIN && frameBytes <= FRAME_BYTES_MAX
+  const hasValidHeader = apiKey >= 0 && apiKey <= API_KEY_MAX && apiVersion >= 0 && apiVersion <= API_VERSION_MAX
+  return hasValidLength && hasValidHeader ? 'kafka' : 'unknown'
 }

@@ -6,58 +6,58 @@ import type { Socket } from 'node:net'
  * idle connections could make liveness probes fail, and so get the broker restarted.
  */
 export class AdminConnections {
-  readonly #max: number
+  readonly #connectionsMax: number
   /** The number of requests in flight on each connection. */
-  readonly #busyBySocket = new Map<Socket, number>()
+  readonly #inFlightBySocket = new Map<Socket, number>()
 
   constructor(max: number) {
-    this.#max = max
+    this.#connectionsMax = max
   }
 
   get count(): number {
-    return this.#busyBySocket.size
+    return this.#inFlightBySocket.size
   }
 
   /** Returns true if the limit closed a connection: the longest idle one, or the new one if none is idle. */
   add(socket: Socket): boolean {
-    const isFull = this.#busyBySocket.size >= this.#max
+    const isFull = this.#inFlightBySocket.size >= this.#connectionsMax
     if (isFull) {
-      const idle = this.#oldestIdle()
-      if (idle === null) {
+      const idleSocket = this.#oldestIdle()
+      if (idleSocket === null) {
         socket.destroy()
         return true
       }
-      this.#busyBySocket.delete(idle)
-      idle.destroy()
+      this.#inFlightBySocket.delete(idleSocket)
+      idleSocket.destroy()
     }
-    this.#busyBySocket.set(socket, 0)
-    socket.once('close', () => this.#busyBySocket.delete(socket))
+    this.#inFlightBySocket.set(socket, 0)
+    socket.once('close', () => this.#inFlightBySocket.delete(socket))
     return isFull
   }
 
-  /** Replaces the TCP socket `accepted` with the TLS socket that wraps it. */
-  replace(accepted: Socket, socket: Socket): void {
-    if (!this.#busyBySocket.delete(accepted)) return void socket.destroy()
-    this.#busyBySocket.set(socket, 0)
-    socket.once('close', () => this.#busyBySocket.delete(socket))
+  /** Replaces `tcpSocket` with the TLS socket that wraps it. */
+  replace(tcpSocket: Socket, socket: Socket): void {
+    if (!this.#inFlightBySocket.delete(tcpSocket)) return void socket.destroy()
+    this.#inFlightBySocket.set(socket, 0)
+    socket.once('close', () => this.#inFlightBySocket.delete(socket))
   }
 
   /** Marks the connection as busy. Call once the request is complete, because its body may never arrive. */
   began(socket: Socket): void {
-    const busy = this.#busyBySocket.get(socket)
-    if (busy !== undefined) this.#busyBySocket.set(socket, busy + 1)
+    const inFlightCount = this.#inFlightBySocket.get(socket)
+    if (inFlightCount !== undefined) this.#inFlightBySocket.set(socket, inFlightCount + 1)
   }
 
   ended(socket: Socket): void {
-    const busy = this.#busyBySocket.get(socket)
-    if (busy === undefined) return
+    const inFlightCount = this.#inFlightBySocket.get(socket)
+    if (inFlightCount === undefined) return
     // Reinserting the key keeps the map in LRU order.
-    this.#busyBySocket.delete(socket)
-    this.#busyBySocket.set(socket, busy - 1)
+    this.#inFlightBySocket.delete(socket)
+    this.#inFlightBySocket.set(socket, inFlightCount - 1)
   }
 
   #oldestIdle(): Socket | null {
-    for (const [socket, busy] of this.#busyBySocket) if (busy === 0) return socket
+    for (const [socket, inFlightCount] of this.#inFlightBySocket) if (inFlightCount === 0) return socket
     return null
   }
 }

@@ -33,9 +33,9 @@ export async function* cpuProfileText(profile: Profiler.Profile): AsyncGenerator
   yield `{"startTime":${startTime},"endTime":${endTime}`
   for (const [name, list] of Object.entries({ nodes, samples, timeDeltas })) {
     yield `,"${name}":[`
-    for (let at = 0; at < list.length; at += CHUNK_LENGTH) {
-      const part = JSON.stringify(list.slice(at, at + CHUNK_LENGTH)).slice(1, -1)
-      yield at === 0 ? part : `,${part}`
+    for (let start = 0; start < list.length; start += CHUNK_LENGTH) {
+      const part = JSON.stringify(list.slice(start, start + CHUNK_LENGTH)).slice(1, -1)
+      yield start === 0 ? part : `,${part}`
     }
     yield ']'
   }
@@ -86,11 +86,12 @@ export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSign
 
 /** Nearest-rank quantiles; zeros for no values. */
 function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
-  const sorted = delays.toSorted((a, b) => a - b)
-  const at = (quantile: number): number => rounded(sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)] ?? 0)
-  const sum = sorted.reduce((total, delay) => total + delay, 0)
-  const mean = rounded(sum / Math.max(1, sorted.length))
-  return { min: at(0), mean, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
+  const sortedDelays = delays.toSorted((a, b) => a - b)
+  const delayAt = (quantile: number): number =>
+    rounded(sortedDelays[Math.max(0, Math.ceil(quantile * sortedDelays.length) - 1)] ?? 0)
+  const sum = sortedDelays.reduce((total, delay) => total + delay, 0)
+  const mean = rounded(sum / Math.max(1, sortedDelays.length))
+  return { min: delayAt(0), mean, p50: delayAt(0.5), p90: delayAt(0.9), p99: delayAt(0.99), max: delayAt(1) }
 }
 
 /** Resolves after `ms`, or at once when `signal` is aborted before that. */
@@ -108,20 +109,20 @@ function sleepUnlessAborted(clock: Clock, ms: number, signal: AbortSignal): Prom
 
 /** A non-blocking lock that allows one diagnostic at a time. */
 export class DiagnosticsLock {
-  #current: string | null = null
+  #currentName: string | null = null
 
   /** The name of the running diagnostic, or null. */
   get current(): string | null {
-    return this.#current
+    return this.#currentName
   }
 
   /** Returns an idempotent release function, or null if the lock is held. */
   tryAcquire(name: string): (() => void) | null {
-    if (this.#current !== null) return null
-    this.#current = name
+    if (this.#currentName !== null) return null
+    this.#currentName = name
     let isReleased = false
     return () => {
-      if (!isReleased) this.#current = null
+      if (!isReleased) this.#currentName = null
       isReleased = true
     }
   }

@@ -1,11 +1,11 @@
 // Tests a log directory for the health check by writing and syncing a small file.
 import { type Clock, type Disk, DiskError, type DiskFile } from '@streambus/base'
 
-const FILE = '.health'
+const PROBE_FILE = '.health'
 const FILE_BYTES = 32
 /** A result is cached for this long, so that health requests cannot keep the disk busy. */
-const REUSE_MS = 1_000
-/** The errors of a full disk. They are ignored here, because the free space check reports it. */
+const RESULT_CACHE_MS = 1_000
+/** Disk-full error codes. The probe ignores them, because the free space check reports a full disk. */
 const DISK_FULL_CODES = new Set(['ENOSPC', 'EDQUOT'])
 
 interface ProbeState {
@@ -38,9 +38,9 @@ export class DiskProbe {
     const state = this.#stateOf(directory)
     if (state.running !== null) return state.running
     const nowMs = this.#clock.monotonicMs()
-    if (state.last !== null && nowMs - state.last.endedMs < REUSE_MS) return Promise.resolve(state.last.error)
+    if (state.last !== null && nowMs - state.last.endedMs < RESULT_CACHE_MS) return Promise.resolve(state.last.error)
     state.startedMs = nowMs
-    state.running = this.#write(directory, state).then(error => this.#ended(state, error))
+    state.running = this.#write(directory, state).then(error => this.#onWriteEnded(state, error))
     return state.running
   }
 
@@ -65,7 +65,7 @@ export class DiskProbe {
   async #write(directory: string, state: ProbeState): Promise<DiskError | null> {
     const { promise, resolve } = Promise.withResolvers<DiskError | null>()
     try {
-      state.file ??= this.#disk.open(`${directory}/${FILE}`, { create: true })
+      state.file ??= this.#disk.open(`${directory}/${PROBE_FILE}`, { create: true })
       // Overwrites the same bytes each time, so the file never grows.
       const text = new Date(this.#clock.wallMs()).toISOString()
       state.file.write([Buffer.from(`${text.padEnd(FILE_BYTES - 1)}\n`)], 0)
@@ -77,12 +77,12 @@ export class DiskProbe {
     return promise
   }
 
-  #ended(state: ProbeState, error: DiskError | null): DiskError | null {
-    const relevant = error !== null && DISK_FULL_CODES.has(error.code) ? null : error
+  #onWriteEnded(state: ProbeState, error: DiskError | null): DiskError | null {
+    const reportedError = error !== null && DISK_FULL_CODES.has(error.code) ? null : error
     state.running = null
-    state.last = { error: relevant, endedMs: this.#clock.monotonicMs() }
+    state.last = { error: reportedError, endedMs: this.#clock.monotonicMs() }
     if (error !== null || this.#isClosed) closeFile(state)
-    return relevant
+    return reportedError
   }
 }
 

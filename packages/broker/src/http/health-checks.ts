@@ -11,13 +11,13 @@ const OK: CheckResult = { state: 'ok', message: '' }
 
 /** Below this much free space the disk counts as full, regardless of the settings. */
 const FREE_BYTES_MIN = 64 * 1024
-/** How many partitions a message names. */
+/** Maximum number of offline partitions that are named in a message. */
 const OFFLINE_NAMES_MAX = 5
-/** A slower test write is a warning; the disk watch decides when it is an error. */
+/** A test write that takes longer causes a warning. The disk monitor decides when a stall becomes an error. */
 const SLOW_WRITE_MS = 1_000
 /** Fractions of a limit at which a check warns. */
-const CONNECTIONS_WARN = 0.9
-const HEAP_WARN = 0.9
+const CONNECTIONS_WARN_RATIO = 0.9
+const HEAP_WARN_RATIO = 0.9
 
 export interface HealthSources {
   readonly view: BrokerView
@@ -61,15 +61,15 @@ type DirectoryState = CheckResult['state'] | 'lost'
 
 async function checkStorage(sources: HealthSources): Promise<CheckResult> {
   const { view } = sources
-  const found = await Promise.all(view.logDirectories().map(directory => checkDirectory(directory, sources)))
-  const isServing = found.some(({ state }) => state !== 'lost')
-  const problems: CheckResult[] = found
+  const results = await Promise.all(view.logDirectories().map(directory => checkDirectory(directory, sources)))
+  const isServing = results.some(({ state }) => state !== 'lost')
+  const problems: CheckResult[] = results
     .filter(({ state }) => state !== 'ok')
     .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
   const error = problems.find(({ state }) => state === 'error')
   if (error === undefined) return combineResults([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
   // A directory that rejects writes still serves reads, and the requests that free space.
-  return found.every(({ isOffline = false }) => isOffline) ? { ...error, isOutage: true } : error
+  return results.every(({ isOffline = false }) => isOffline) ? { ...error, isOutage: true } : error
 }
 
 async function checkDirectory(
@@ -88,8 +88,8 @@ async function checkDirectory(
   }
   // A test write to a stalled disk would block the event loop.
   if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
-  const written = await testWrite(path, sources)
-  if (written.state !== 'ok') return written
+  const writeResult = await testWrite(path, sources)
+  if (writeResult.state !== 'ok') return writeResult
   if (warning !== null) return warn(warning)
   return space === null ? warn(`${path}: free space is unknown`) : OK
 }
@@ -99,28 +99,28 @@ async function testWrite(
   path: string,
   { disk, clock }: HealthSources
 ): Promise<{ readonly state: 'ok' | 'warning' | 'lost'; readonly message: string }> {
-  const slow = Promise.withResolvers<'slow'>()
-  const timer = clock.after(SLOW_WRITE_MS, () => slow.resolve('slow'))
-  const ended = await Promise.race([disk.probe(path), slow.promise])
+  const timeout = Promise.withResolvers<'slow'>()
+  const timer = clock.after(SLOW_WRITE_MS, () => timeout.resolve('slow'))
+  const result = await Promise.race([disk.probe(path), timeout.promise])
   timer.cancel()
-  if (ended === null) return { state: 'ok', message: '' }
-  if (ended !== 'slow')
-    return { state: 'lost', message: `${path}: a test write failed: ${ended.message}; check its disk (dmesg)` }
+  if (result === null) return { state: 'ok', message: '' }
+  if (result !== 'slow')
+    return { state: 'lost', message: `${path}: a test write failed: ${result.message}; check its disk (dmesg)` }
   const seconds = (disk.runningMs(path, clock.monotonicMs()) / 1000).toFixed(1)
   return { state: 'warning', message: `${path}: a test write has been running for ${seconds} s` }
 }
 
-/** Not an error: the other partitions are served, and a restart would not repair the log. */
+/** Offline partitions are only `degraded`: other partitions are still served, and a restart would not repair a log. */
 function offlinePartitions(view: BrokerView): CheckResult[] {
-  const offline = view.offlinePartitions()
-  if (offline.length === 0) return []
-  const count = offline.length === 1 ? '1 partition is' : `${offline.length} partitions are`
-  const names = offline.slice(0, OFFLINE_NAMES_MAX).map(({ topic, index }) => `${topic}-${index}`)
-  if (offline.length > OFFLINE_NAMES_MAX) names.push('…')
+  const partitions = view.offlinePartitions()
+  if (partitions.length === 0) return []
+  const count = partitions.length === 1 ? '1 partition is' : `${partitions.length} partitions are`
+  const names = partitions.slice(0, OFFLINE_NAMES_MAX).map(({ topic, index }) => `${topic}-${index}`)
+  if (partitions.length > OFFLINE_NAMES_MAX) names.push('…')
   return [{ state: 'degraded', message: `${count} offline: ${names.join(', ')}. See the broker log for the cause` }]
 }
 
-/** Null while this broker knows an active controller. */
+/** Explains why there is no active controller. Null if this broker knows the active controller. */
 export function quorumProblem(view: Pick<BrokerView, 'cluster' | 'quorum'>): string | null {
   if (view.cluster().controllerId !== -1) return null
   const { voters, votersReachable } = view.quorum()
@@ -148,7 +148,7 @@ function checkNetwork(view: BrokerView): CheckResult {
     if (!isListening) return { state: 'error', message: `listener ${name} is closed` }
     const message = `listener ${name} has ${connections} of at most ${connectionsMax} connections`
     if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are rejected` }
-    return connections >= connectionsMax * CONNECTIONS_WARN ? warn(message) : OK
+    return connections >= connectionsMax * CONNECTIONS_WARN_RATIO ? warn(message) : OK
   })
   const result = combineResults(problems.filter(({ state }) => state !== 'ok'))
   return listeners.some(({ isListening }) => isListening) ? result : { ...result, isOutage: true }
@@ -157,21 +157,23 @@ function checkNetwork(view: BrokerView): CheckResult {
 function checkCoordinator(view: BrokerView): CheckResult {
   const { shards, loading, failed } = view.coordinator()
   const problems: CheckResult[] = []
-  const shardsText = (count: number, what: string): string =>
-    `${count} of ${shards} __consumer_offsets partitions ${what}`
+  const shardsText = (count: number, condition: string): string =>
+    `${count} of ${shards} __consumer_offsets partitions ${condition}`
   if (failed > 0)
     problems.push({ state: 'degraded', message: shardsText(failed, 'cannot be read (see the broker log)') })
   if (loading > 0) problems.push({ state: 'degraded', message: shardsText(loading, 'are loading') })
   return combineResults(problems)
 }
 
-function checkCompaction(uncleanable: number): CheckResult {
-  if (uncleanable === 0) return OK
-  return warn(`compaction has failed for ${uncleanable} uncleanable partitions, and is retried (see the broker log)`)
+function checkCompaction(uncleanableCount: number): CheckResult {
+  if (uncleanableCount === 0) return OK
+  return warn(
+    `compaction has failed for ${uncleanableCount} uncleanable partitions, and is retried (see the broker log)`
+  )
 }
 
 function checkMemory({ usedBytes, limitBytes }: ReturnType<HealthSources['heap']>): CheckResult {
-  if (usedBytes < limitBytes * HEAP_WARN) return OK
+  if (usedBytes < limitBytes * HEAP_WARN_RATIO) return OK
   const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
   return warn(`${mib(usedBytes)} of ${mib(limitBytes)} MiB of heap are in use; the process crashes at the limit`)
 }
@@ -186,11 +188,11 @@ function combineResults(problems: readonly CheckResult[]): CheckResult {
 }
 
 /** With no backup for this long and no remote segments, the operator has presumably turned the feature off. */
-const ABANDONED_MS = 24 * 3_600_000
+const BACKUP_ABANDONED_MS = 24 * 3_600_000
 
 /**
- * Never an error: local produce and fetch work, and a restart would not help. The health routes are public, so the
- * messages omit the store's URL and its errors.
+ * Reports object store problems, never as errors: local produce and fetch work, and a restart would not help.
+ * The health routes are public, so the messages omit the store's URL and its errors.
  */
 export function remoteProblems(
   view: Pick<BrokerView, 'remote' | 'cluster' | 'brokerId' | 'startedWallMs'>
@@ -202,7 +204,7 @@ export function remoteProblems(
   if (state === 'unconfigured') {
     const message = problem ?? ''
     if (remote.size().segments > 0) return [{ state: 'degraded', message }]
-    return ageMs !== null && ageMs < ABANDONED_MS ? [{ state: 'warning', message }] : []
+    return ageMs !== null && ageMs < BACKUP_ABANDONED_MS ? [{ state: 'warning', message }] : []
   }
   if (problem !== null) {
     const message = `the object store is unusable (${state}): uploads, cuts and remote reads fail. See the broker log`

@@ -62,18 +62,18 @@ const TIME_LIMIT_MS = 2_000
 export class Health {
   readonly #options: HealthOptions
   /** The start times of the checks that have timed out and are still running. */
-  readonly #overdue = new Map<HealthCheck, number>()
-  #running: Promise<HealthReport> | null = null
+  readonly #timedOutChecks = new Map<HealthCheck, number>()
+  #currentRun: Promise<HealthReport> | null = null
 
   constructor(options: HealthOptions) {
     this.#options = options
   }
 
   run(): Promise<HealthReport> {
-    this.#running ??= this.#run().finally(() => {
-      this.#running = null
+    this.#currentRun ??= this.#run().finally(() => {
+      this.#currentRun = null
     })
-    return this.#running
+    return this.#currentRun
   }
 
   async #run(): Promise<HealthReport> {
@@ -84,31 +84,31 @@ export class Health {
 
   async #report(check: HealthCheck): Promise<CheckReport> {
     const { onReport } = this.#options
-    const overdueMs = this.#overdue.get(check)
-    const timed = overdueMs === undefined ? await this.#withinLimit(check) : this.#noResult(overdueMs)
+    const startedMs = this.#timedOutChecks.get(check)
+    const result = startedMs === undefined ? await this.#runWithTimeout(check) : this.#timeoutResult(startedMs)
     const { name, partOf } = check
-    const report: CheckReport = { ...timed, name, partOf }
+    const report: CheckReport = { ...result, name, partOf }
     onReport?.(report)
     return report
   }
 
-  #withinLimit(check: HealthCheck): Promise<TimedResult> {
+  #runWithTimeout(check: HealthCheck): Promise<TimedResult> {
     const { clock, timeLimitMs } = this.#options
     const { promise, resolve } = Promise.withResolvers<TimedResult>()
     const startedMs = clock.monotonicMs()
     const timer = clock.after(timeLimitMs?.() ?? TIME_LIMIT_MS, () => {
-      this.#overdue.set(check, startedMs)
-      resolve(this.#noResult(startedMs))
+      this.#timedOutChecks.set(check, startedMs)
+      resolve(this.#timeoutResult(startedMs))
     })
     void runTimed(check, clock).then(result => {
       timer.cancel()
-      this.#overdue.delete(check)
+      this.#timedOutChecks.delete(check)
       resolve(result)
     })
     return promise
   }
 
-  #noResult(startedMs: number): TimedResult {
+  #timeoutResult(startedMs: number): TimedResult {
     const durationMs = this.#options.clock.monotonicMs() - startedMs
     return { state: 'error', message: `no result after ${Math.round(durationMs)} ms`, durationMs }
   }
@@ -119,14 +119,17 @@ export function worse(a: CheckState, b: CheckState): CheckState {
   return CHECK_STATES.indexOf(a) >= CHECK_STATES.indexOf(b) ? a : b
 }
 
-/** The duration excludes the wait for other checks. Never rejects. */
+/** Runs one check and measures its duration, excluding the wait for other checks. Never rejects. */
 async function runTimed(check: HealthCheck, clock: Clock): Promise<TimedResult> {
   const startedMs = clock.monotonicMs()
-  const timed = (result: CheckResult): TimedResult => ({ ...result, durationMs: clock.monotonicMs() - startedMs })
+  const withDuration = (result: CheckResult): TimedResult => ({
+    ...result,
+    durationMs: clock.monotonicMs() - startedMs
+  })
   try {
     const outcome = check.run()
-    return outcome instanceof Promise ? await outcome.then(timed) : timed(outcome)
+    return outcome instanceof Promise ? await outcome.then(withDuration) : withDuration(outcome)
   } catch (error) {
-    return timed({ state: 'error', message: `check failed: ${String(error)}` })
+    return withDuration({ state: 'error', message: `check failed: ${String(error)}` })
   }
 }

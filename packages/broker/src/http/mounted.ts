@@ -10,11 +10,11 @@ import type { AdminResponse } from './route.ts'
 export interface MountedRequest extends ConsoleRequest {
   readonly accept: string | undefined
   readonly caller: Caller
-  /** The user, else the token, else the client certificate, else `User:ANONYMOUS`. */
+  /** The principal of the user, the token or the client certificate, in that order. Default: `User:ANONYMOUS`. */
   readonly principal: string
-  /** False: the caller has logged in with a role below `admin`. */
+  /** False if the caller has logged in with a role below `admin`. */
   readonly isAdmin: boolean
-  /** The caller's ACLs. Missing: there is no authorizer. */
+  /** The caller's permissions. Undefined if no authorizer is configured. */
   readonly access?: HttpAccess | undefined
 }
 
@@ -38,16 +38,16 @@ type ResolvedField = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isA
 
 export async function handleMounted(
   api: MountedApi,
-  { request, ...resolved }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
+  { request, ...resolvedFields }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
   tokens: TokenCheck
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
-  const common = { ...resolved, method, accept, acceptEncoding, client, trust }
-  if (READ_METHODS.has(method)) return api.handle({ ...common, body: '' })
-  const isLookup = method === 'POST' && api.isLookup?.(resolved.path) === true
+  const commonFields = { ...resolvedFields, method, accept, acceptEncoding, client, trust }
+  if (READ_METHODS.has(method)) return api.handle({ ...commonFields, body: '' })
+  const isLookup = method === 'POST' && api.isLookup?.(resolvedFields.path) === true
   if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
     return api.errorResponse(
       401,
@@ -59,5 +59,5 @@ export async function handleMounted(
   }
   const body = await readLimited(request, api.bodyBytesMax)
   if (body === null) return api.errorResponse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
-  return api.handle({ ...common, body: body.toString('utf8') })
+  return api.handle({ ...commonFields, body: body.toString('utf8') })
 }

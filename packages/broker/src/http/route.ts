@@ -5,7 +5,7 @@ import type { ConsoleResponse } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 
-/** One request as routes see it: no sockets, no streams. */
+/** An HTTP request as route handlers receive it, without access to the socket. */
 export interface AdminRequest {
   /** The decoded values of the path's `:name` segments. */
   readonly params: ReadonlyMap<string, string>
@@ -16,7 +16,7 @@ export interface AdminRequest {
   readonly body: unknown
   readonly correlationId: string
   readonly caller: Caller
-  /** The caller's ACLs. Missing: there is no authorizer. */
+  /** The caller's permissions. Undefined if no authorizer is configured. */
   readonly access?: HttpAccess | undefined
   /** Aborted when the response is complete or the client disconnects. */
   readonly signal: AbortSignal
@@ -36,13 +36,13 @@ export type Access = 'open' | 'token' | 'token-if-set'
 
 export interface Route {
   readonly method: AdminMethod
-  /** Segments of text or `:name`, which matches one segment. */
+  /** The path pattern. A `:name` segment matches any single segment. */
   readonly path: string
   /** A one-line description, which `GET /` lists. */
   readonly summary: string
   /** Default 'open'. */
   readonly access?: Access
-  /** What the ACLs have to allow on the cluster. Default: the route filters its response, or is open to probes. */
+  /** The required cluster operation. Unset for routes that filter their response by ACL or that serve probes. */
   readonly clusterOperation?: Operation
   /** Rejects HEAD, because the route is too expensive to run for a response without a body. */
   readonly hasNoHead?: true
@@ -85,12 +85,12 @@ export function pageLimit(query: URLSearchParams): number | AdminResponse {
   return failure(400, 'invalid_limit', `limit must be a whole number from 1 to ${PAGE_LIMIT_MAX}`)
 }
 
-/** The page of `all`, which is sorted by id, that follows `?after=`. `paging` has the fields for the response. */
-export function pageAfter<T>(all: readonly T[], query: URLSearchParams, limit: number, idOf: (item: T) => string) {
-  const after = query.get('after') ?? ''
-  const left = after === '' ? all : all.filter(item => idOf(item) > after)
-  const nextAfter = left.length > limit ? idOf(left[limit - 1] as T) : null
-  return { page: left.slice(0, limit), paging: { total: all.length, next_after: nextAfter } }
+/** Returns the page after the id in `?after=`, and the response's paging fields. `items` must be sorted by id. */
+export function pageAfter<T>(items: readonly T[], query: URLSearchParams, limit: number, idOf: (item: T) => string) {
+  const afterId = query.get('after') ?? ''
+  const remainingItems = afterId === '' ? items : items.filter(item => idOf(item) > afterId)
+  const nextAfter = remainingItems.length > limit ? idOf(remainingItems[limit - 1] as T) : null
+  return { page: remainingItems.slice(0, limit), paging: { total: items.length, next_after: nextAfter } }
 }
 
 /** Letters, digits and common separators, which are safe in headers, log lines and queries. */
@@ -150,15 +150,15 @@ function split(path: string): string[] {
 function match(pattern: readonly string[], segments: readonly string[]): Map<string, string> | null {
   if (pattern.length !== segments.length) return null
   const params = new Map<string, string>()
-  for (const [index, expected] of pattern.entries()) {
-    const actual = segments[index] as string
-    if (!expected.startsWith(':')) {
-      if (expected !== actual) return null
+  for (const [index, patternSegment] of pattern.entries()) {
+    const pathSegment = segments[index] as string
+    if (!patternSegment.startsWith(':')) {
+      if (patternSegment !== pathSegment) return null
       continue
     }
-    const value = decode(actual)
+    const value = decode(pathSegment)
     if (value === null) return null
-    params.set(expected.slice(1), value)
+    params.set(patternSegment.slice(1), value)
   }
   return params
 }

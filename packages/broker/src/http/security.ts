@@ -47,14 +47,18 @@ function callerAccess(listener: string, options: HttpAccessOptions): HttpSecurit
   const { config, log, running } = options
   const { values } = config
   if (values['authorizer.class.name'] === '') return null
-  let loaded: ReturnType<HttpPolicy['current']> = null
+  let cachedPolicy: ReturnType<HttpPolicy['current']> = null
   const current: HttpPolicy['current'] = () => {
     const image = running()?.controller.image
-    const authorizer = loaded === null && image !== undefined ? authorizerOf(values, image.acls) : null
+    const authorizer = cachedPolicy === null && image !== undefined ? authorizerOf(values, image.acls) : null
     if (image !== undefined && authorizer !== null) {
-      loaded = { authorizer, rules: image.acls, probe: accessProbe({ ...options, image, log: log.named('security') }) }
+      cachedPolicy = {
+        authorizer,
+        rules: image.acls,
+        probe: accessProbe({ ...options, image, log: log.named('security') })
+      }
     }
-    return loaded
+    return cachedPolicy
   }
   const policy = {
     current,
@@ -66,12 +70,12 @@ function callerAccess(listener: string, options: HttpAccessOptions): HttpSecurit
 
 /** Users have the same passwords as on the SASL listeners. */
 function usersOf({ config, clock, running }: HttpAccessOptions): AdminUsers {
-  const listed = config.values['admin.users'].map(each => each.split(':') as [string, Role])
+  const userRoles = config.values['admin.users'].map(each => each.split(':') as [string, Role])
   const check = async (user: string, password: string): Promise<boolean | null> => {
     const image = running()?.controller.image
     return image === undefined ? null : checkPassword(user, password, { listed: new Map(), scram: image.scramUsers })
   }
-  return new AdminUsers({ roles: new Map(listed), check, clock, isMetricsOpen: config.values['admin.metrics.open'] })
+  return new AdminUsers({ roles: new Map(userRoles), check, clock, isMetricsOpen: config.values['admin.metrics.open'] })
 }
 
 function openTokens({ config, disk, clock, log, repeated }: HttpAccessOptions, isUsed: boolean): Tokens {
@@ -121,32 +125,32 @@ export async function httpsOf(listener: string, options: HttpsOptions): Promise<
   const image = (): MetadataImage | null => options.running()?.controller.image ?? null
   const probe = bindTls(options.metrics, options.log.named('net'), listener)
   const certificate = await CertificateReloader.open(listener, { ...options, image, probe })
-  let applied: string | null = null
+  let appliedSettings: string | null = null
   let isOverridden = false
   /** Whether dynamic settings override the static ones. The last result holds while the broker stops. */
   const hasDynamicTls = (): boolean => {
     if (image() !== null) isOverridden = hasTlsSettings(dynamicLayers(options.config, image()))
     return isOverridden
   }
-  const provisional = new WeakSet<object>()
+  const provisionalSockets = new WeakSet<object>()
   // The admin port opens before the metadata is loaded, so each handshake first looks for new dynamic settings.
-  const openStream: AdminTls['handshaker']['openStream'] = (accepted, callbacks) => {
+  const openStream: AdminTls['handshaker']['openStream'] = (tcpSocket, callbacks) => {
     const layers = Object.values(dynamicLayers(options.config, image()))
-    const current = image() === null ? null : JSON.stringify(layers.map(layer => [...layer]))
-    if (current !== applied) certificate.reload()
-    applied = current
+    const currentSettings = image() === null ? null : JSON.stringify(layers.map(layer => [...layer]))
+    if (currentSettings !== appliedSettings) certificate.reload()
+    appliedSettings = currentSettings
     if (hasDynamicTls() && certificate.isProvisional) {
       callbacks.rejected('the dynamic TLS settings are unusable, and the static ones could admit other clients')
-      return accepted.destroy()
+      return tcpSocket.destroy()
     }
-    const socket = certificate.acceptor.openStream(accepted, callbacks)
-    if (image() === null) provisional.add(socket)
+    const socket = certificate.acceptor.openStream(tcpSocket, callbacks)
+    if (image() === null) provisionalSockets.add(socket)
     return socket
   }
   return {
     handshaker: { openStream },
     isOpen: options.isOpen,
-    isOutdated: socket => provisional.has(socket) && hasDynamicTls(),
+    isOutdated: socket => provisionalSockets.has(socket) && hasDynamicTls(),
     close: () => certificate.stop()
   }
 }

@@ -50,12 +50,12 @@ export interface AdminServerOptions extends Telemetry {
   /** The server's name in log messages. Default: "admin port". */
   readonly title?: string
   readonly prng: Prng
-  /** Default: there is no audit log. */
+  /** The audit log, if one is configured. */
   readonly audit?: AuditEvents | null
   readonly tokens: Tokens
-  /** Default: no login is required. */
+  /** Authenticates users. If it is unset, no login is required. */
   readonly users?: AdminUsers | null
-  /** Default: there is no authorizer. */
+  /** Returns a caller's permissions. Unset if no authorizer is configured. */
   readonly accessOf?: ((caller: RequestOrigin) => HttpAccess) | null
   /** Whether a path is exempt from ACLs, for probes and Prometheus. Default: no path is. */
   readonly isOpen?: (path: string) => boolean
@@ -104,9 +104,9 @@ export class AdminServer {
   readonly #server: Server
   readonly #limits: AdminLimits
   readonly #connections: AdminConnections
-  readonly #limited: { readonly requests: Counter; readonly connections: Counter }
+  readonly #rateLimitCounters: { readonly requests: Counter; readonly connections: Counter }
   readonly #acceptor: TlsDetectingAcceptor | null
-  #inFlight = 0
+  #inFlightCount = 0
 
   constructor(options: AdminServerOptions) {
     this.#options = options
@@ -130,7 +130,7 @@ export class AdminServer {
     this.#server.timeout = limits.idleMs
     this.#acceptor = this.#createAcceptor(options)
     const { httpRateLimited } = options.metrics.cells
-    this.#limited = {
+    this.#rateLimitCounters = {
       requests: httpRateLimited.child('requests'),
       connections: httpRateLimited.child('connections')
     }
@@ -138,7 +138,7 @@ export class AdminServer {
     this.#server.on('clientError', (error, socket) => clientErrors.handle(error, socket))
     this.#server.on('connection', (socket: Socket) => {
       if (!this.#connections.add(socket)) return
-      this.#limited.connections.add(1)
+      this.#rateLimitCounters.connections.add(1)
       this.#reportFull()
     })
   }
@@ -154,8 +154,8 @@ export class AdminServer {
       handshaker: tls.handshaker,
       clock,
       limitMs: this.#limits.headersMs,
-      onSecure: (accepted, socket) => this.#connections.replace(accepted, socket),
-      onHandshakeFailed: (accepted, reason) => this.#reportHandshakeFailure(accepted, reason)
+      onSecure: (tcpSocket, socket) => this.#connections.replace(tcpSocket, socket),
+      onHandshakeFailed: (tcpSocket, reason) => this.#reportHandshakeFailure(tcpSocket, reason)
     })
   }
 
@@ -224,22 +224,22 @@ export class AdminServer {
     const startedMs = clock.monotonicMs()
     const { path, query } = parseTarget(request.url ?? '/')
     const exchange: Exchange = { request, response, id, path, query, startedMs, isBeingHandled: false, login: null }
-    const found = this.#find(request.method ?? '', path)
-    this.#count(1)
-    const result = await this.#respondOrFail(found, exchange)
+    const target = this.#find(request.method ?? '', path)
+    this.#addInFlight(1)
+    const result = await this.#respondOrFail(target, exchange)
     // Audit before sending, while the client's address is still available.
-    this.#audit(exchange, found, result)
+    this.#audit(exchange, target, result)
     const isLast = !this.#server.listening
     const bodyBytes = await send({ request, response, correlationId: id, isLast }, result)
     if (exchange.isBeingHandled) this.#connections.ended(request.socket)
-    this.#count(-1)
-    this.#report(exchange, found, { ...result, bodyBytes })
+    this.#addInFlight(-1)
+    this.#report(exchange, target, { ...result, bodyBytes })
   }
 
   /** The gauge is shared by all HTTP servers of the broker. */
-  #count(change: 1 | -1): void {
+  #addInFlight(change: 1 | -1): void {
     const { httpRequestsInFlight } = this.#options.metrics.cells
-    this.#inFlight += change
+    this.#inFlightCount += change
     httpRequestsInFlight.set(httpRequestsInFlight.value + change)
   }
 
@@ -248,10 +248,10 @@ export class AdminServer {
     return api === undefined ? this.#router.find(method, path) : { kind: 'mounted', api }
   }
 
-  async #respondOrFail(found: Target, exchange: Exchange): Promise<AdminResponse> {
+  async #respondOrFail(target: Target, exchange: Exchange): Promise<AdminResponse> {
     const { request, id } = exchange
     try {
-      return await this.#respond(found, exchange)
+      return await this.#respond(target, exchange)
     } catch (error) {
       if (error instanceof AssertionError) throw error
       const path = clientText(exchange.path)
@@ -268,41 +268,49 @@ export class AdminServer {
     }
   }
 
-  async #respond(found: Target, exchange: Exchange): Promise<AdminResponse> {
+  async #respond(target: Target, exchange: Exchange): Promise<AdminResponse> {
     const { request, response, id, path, query } = exchange
     const { tls = null } = this.#options
-    if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return toHttps(request)
-    if (tls?.isOutdated?.(request.socket)) return reconnect()
-    const isLivenessProbe = found.kind === 'route' && found.route.isLivenessProbe === true
-    if (!isLivenessProbe && this.#inFlight > this.#limits.inFlight) {
-      this.#limited.requests.add(1)
-      const busy = failure(503, 'too_many_requests', `${this.#limits.inFlight} requests are in flight; try again`)
-      return { ...busy, headers: { 'Retry-After': '1' } }
+    if (tls !== null && !isEncrypted(request.socket) && !tls.isOpen(path)) return httpsRedirect(request)
+    if (tls?.isOutdated?.(request.socket)) return reconnectResponse()
+    const isLivenessProbe = target.kind === 'route' && target.route.isLivenessProbe === true
+    if (!isLivenessProbe && this.#inFlightCount > this.#limits.inFlight) {
+      this.#rateLimitCounters.requests.add(1)
+      const busyResponse = failure(
+        503,
+        'too_many_requests',
+        `${this.#limits.inFlight} requests are in flight; try again`
+      )
+      return { ...busyResponse, headers: { 'Retry-After': '1' } }
     }
-    const route = found.kind === 'route' ? found.route : null
+    const route = target.kind === 'route' ? target.route : null
     const permissions = await this.#authenticate(exchange, route)
     if ('status' in permissions) return permissions
     const caller = this.#callerOf(exchange)
     const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
-    if (found.kind === 'mounted') {
+    if (target.kind === 'mounted') {
       exchange.isBeingHandled = true
       this.#connections.began(request.socket)
       const isAdmin = exchange.login === null || exchange.login.result === 'admin'
       const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
-      return handleMounted(found.api, { request, path, query, ...identity, signal: closeSignal(response) }, permissions)
+      return handleMounted(
+        target.api,
+        { request, path, query, ...identity, signal: closeSignal(response) },
+        permissions
+      )
     }
-    if (found.kind === 'unknown') {
+    if (target.kind === 'unknown') {
       const paths = [...new Set(this.#router.routes.map(({ path: pattern }) => pattern))]
       return failure(404, 'not_found', 'nothing is served at this path', { paths })
     }
-    if (found.kind === 'wrong-method') {
-      const allow = found.allow.join(', ')
-      const rejection = failure(405, 'method_not_allowed', `this path allows only ${allow}`, { allow: found.allow })
+    if (target.kind === 'wrong-method') {
+      const allow = target.allow.join(', ')
+      const rejection = failure(405, 'method_not_allowed', `this path allows only ${allow}`, { allow: target.allow })
       return { ...rejection, headers: { Allow: allow } }
     }
-    const { params } = found
+    const { params } = target
     const rejection =
-      tokenError(found.route, permissions, request.headers.authorization) ?? aclError(found.route, access)
+      tokenError(target.route, permissions, request.headers.authorization) ?? aclError(target.route, access)
     if (rejection !== null) return rejection
     const routeRequest = {
       params,
@@ -315,14 +323,14 @@ export class AdminServer {
       signal: closeSignal(response)
     }
     let body: unknown
-    if (found.route.method !== 'GET') {
-      const read = await readJson(request)
-      if ('error' in read) return read.error
-      body = read.value
+    if (target.route.method !== 'GET') {
+      const parsedBody = await readJson(request)
+      if ('error' in parsedBody) return parsedBody.error
+      body = parsedBody.value
     }
     exchange.isBeingHandled = true
     this.#connections.began(request.socket)
-    return found.route.handle({ ...routeRequest, body })
+    return target.route.handle({ ...routeRequest, body })
   }
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */
@@ -361,24 +369,24 @@ export class AdminServer {
   }
 
   /** Audits denials, changes and reads of sensitive data. */
-  #audit(exchange: Exchange, found: Target, { status, route = '', changed = {} }: AdminResponse): void {
+  #audit(exchange: Exchange, target: Target, { status, route = '', changed = {} }: AdminResponse): void {
     const { request, id, isBeingHandled, login } = exchange
     const isDenied = DENIED_STATUSES.has(status)
     const isAction =
-      isBeingHandled && (status < 400 || status >= SERVER_ERROR) && isAudited(found, request.method, route)
+      isBeingHandled && (status < 400 || status >= SERVER_ERROR) && isAudited(target, request.method, route)
     if (!isDenied && !isAction) return
-    const audited = {
+    const auditedRequest = {
       caller: this.#callerOf(exchange),
       method: clientText(request.method ?? ''),
       // An unknown path is not recorded, because it may contain a misplaced secret.
-      path: found.kind === 'unknown' ? 'unmatched' : clientText(exchange.path),
+      path: target.kind === 'unknown' ? 'unmatched' : clientText(exchange.path),
       status,
       correlationId: id
     }
     const { audit } = this.#options
-    if (isAction) return audit?.adminAction(audited, changed)
-    audit?.adminDenied(audited, login?.isUser === true)
-    this.#reportDenied(audited)
+    if (isAction) return audit?.adminAction(auditedRequest, changed)
+    audit?.adminDenied(auditedRequest, login?.isUser === true)
+    this.#reportDenied(auditedRequest)
   }
 
   #reportDenied({ caller, method, path, status, correlationId: id }: AuditedRequest): void {
@@ -390,13 +398,13 @@ export class AdminServer {
 
   #report(
     { request, id, path, query, startedMs }: Exchange,
-    found: Target,
+    target: Target,
     { status, bodyBytes, route: pattern }: Pick<AdminResponse, 'status' | 'route'> & { readonly bodyBytes: number }
   ): void {
     const { metrics, clock, log } = this.#options
     const durationMs = clock.monotonicMs() - startedMs
     // Only route patterns and known methods become label values, never client input.
-    const route = found.kind === 'route' ? found.route.path : (pattern ?? 'unmatched')
+    const route = target.kind === 'route' ? target.route.path : (pattern ?? 'unmatched')
     const method = route === 'unmatched' ? 'other' : (request.method ?? '')
     metrics.cells.httpRequests.child(method, route, String(status)).add(1)
     metrics.cells.httpRequestDuration.child(method, route).observe(durationMs / 1000)
@@ -409,8 +417,8 @@ export class AdminServer {
       event: 'admin_request',
       correlation_id: id,
       method: clientText(request.method ?? ''),
-      path: found.kind === 'unknown' ? 'unmatched' : clientText(path),
-      ...(names === '' || found.kind === 'unknown' ? {} : { query: clientText(names) }),
+      path: target.kind === 'unknown' ? 'unmatched' : clientText(path),
+      ...(names === '' || target.kind === 'unknown' ? {} : { query: clientText(names) }),
       status,
       duration_ms: durationMs
     })
@@ -423,28 +431,28 @@ function aclError({ clusterOperation }: Route, access: HttpAccess | undefined): 
   return failure(403, 'forbidden', `the ACLs do not allow ${clusterOperation} on the cluster`)
 }
 
-function isAudited(found: Target, method = '', route: string): boolean {
-  if (found.kind === 'mounted') return !READ_METHODS.has(method) && found.api.isChange?.(method, route) === true
-  return found.kind === 'route' && (found.route.method !== 'GET' || found.route.isAudited === true)
+function isAudited(target: Target, method = '', route: string): boolean {
+  if (target.kind === 'mounted') return !READ_METHODS.has(method) && target.api.isChange?.(method, route) === true
+  return target.kind === 'route' && (target.route.method !== 'GET' || target.route.isAudited === true)
 }
 
 /** Redirects a plaintext request to https. */
-function toHttps({ headers: { host = '' }, url = '' }: IncomingMessage): AdminResponse {
+function httpsRedirect({ headers: { host = '' }, url = '' }: IncomingMessage): AdminResponse {
   const result = failure(307, 'tls_needed', 'this port requires TLS: use https')
   if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return result
   return { ...result, headers: { Location: `https://${host}${url}` } }
 }
 
-function reconnect(): AdminResponse {
+function reconnectResponse(): AdminResponse {
   const result = failure(503, 'tls_outdated', 'the broker has loaded its dynamic TLS settings: reconnect')
   return { ...result, headers: { Connection: 'close', 'Retry-After': '0' } }
 }
 
-/** Split by hand: the URL parser throws for targets that a client may well send, such as `//`. */
+/** Splits the path from the query. The URL parser would throw for targets that clients send, such as `//`. */
 function parseTarget(target: string): { readonly path: string; readonly query: URLSearchParams } {
-  const mark = target.indexOf('?')
-  if (mark === -1) return { path: target, query: new URLSearchParams() }
-  return { path: target.slice(0, mark), query: new URLSearchParams(target.slice(mark + 1)) }
+  const queryStart = target.indexOf('?')
+  if (queryStart === -1) return { path: target, query: new URLSearchParams() }
+  return { path: target.slice(0, queryStart), query: new URLSearchParams(target.slice(queryStart + 1)) }
 }
 
 /** Aborted when the response is complete or the connection closes. */

@@ -6,7 +6,7 @@ import type { HandshakeListener } from '../net/acceptor.ts'
 
 /** Performs the server side of a TLS handshake. */
 export interface TlsHandshaker {
-  openStream(accepted: Socket, callbacks: Pick<HandshakeListener, 'accepted' | 'rejected'>): Socket
+  openStream(tcpSocket: Socket, callbacks: Pick<HandshakeListener, 'accepted' | 'rejected'>): Socket
 }
 
 export interface TlsDetectingAcceptorOptions {
@@ -14,19 +14,19 @@ export interface TlsDetectingAcceptorOptions {
   readonly clock: Clock
   /** The time limit from accepting a connection to completing its handshake. */
   readonly limitMs: number
-  /** Called after the handshake, with the TLS socket that wraps `accepted`. */
-  readonly onSecure: (accepted: Socket, socket: Socket) => void
-  readonly onHandshakeFailed: (accepted: Socket, reason: string) => void
+  /** Called after the handshake, with the TLS socket that wraps `tcpSocket`. */
+  readonly onSecure: (tcpSocket: Socket, socket: Socket) => void
+  readonly onHandshakeFailed: (tcpSocket: Socket, reason: string) => void
 }
 
 /** The first byte of a TLS handshake. No HTTP method starts with it. */
-const HANDSHAKE = 0x16
+const TLS_HANDSHAKE_BYTE = 0x16
 
 /** Intercepts the server's `connection` event. Create it before adding other listeners for that event. */
 export class TlsDetectingAcceptor {
   readonly #options: TlsDetectingAcceptorOptions
   readonly #serve: (socket: Socket) => void
-  readonly #waiting = new Set<Socket>()
+  readonly #pendingSockets = new Set<Socket>()
   readonly #principals = new WeakMap<Socket, string>()
 
   constructor(server: Server, options: TlsDetectingAcceptorOptions) {
@@ -36,7 +36,7 @@ export class TlsDetectingAcceptor {
     this.#serve = socket => {
       for (const listener of listeners) listener.call(server, socket)
     }
-    server.on('connection', (accepted: Socket) => this.#receive(accepted))
+    server.on('connection', (tcpSocket: Socket) => this.#receive(tcpSocket))
   }
 
   /** The principal of the client's certificate, if it has presented one. */
@@ -46,43 +46,43 @@ export class TlsDetectingAcceptor {
 
   /** Closes the connections that have not been passed to the HTTP server yet. */
   close(): void {
-    for (const socket of this.#waiting) socket.destroy()
+    for (const socket of this.#pendingSockets) socket.destroy()
   }
 
-  #receive(accepted: Socket): void {
+  #receive(tcpSocket: Socket): void {
     const { clock, limitMs } = this.#options
-    this.#waiting.add(accepted)
-    const timer = clock.after(limitMs, () => accepted.destroy())
+    this.#pendingSockets.add(tcpSocket)
+    const timer = clock.after(limitMs, () => tcpSocket.destroy())
     const stopWaiting = (): void => {
       timer.cancel()
-      this.#waiting.delete(accepted)
+      this.#pendingSockets.delete(tcpSocket)
     }
-    accepted.once('close', stopWaiting)
+    tcpSocket.once('close', stopWaiting)
     // The HTTP server has no error listener on this socket yet, and the client may disconnect at any time.
-    accepted.on('error', () => accepted.destroy())
-    accepted.once('readable', () => {
-      const first = accepted.read(1) as Buffer | null
-      if (first === null) return void accepted.destroy()
-      accepted.unshift(first)
-      if (first[0] === HANDSHAKE) return this.#handshake(accepted, stopWaiting)
+    tcpSocket.on('error', () => tcpSocket.destroy())
+    tcpSocket.once('readable', () => {
+      const firstByte = tcpSocket.read(1) as Buffer | null
+      if (firstByte === null) return void tcpSocket.destroy()
+      tcpSocket.unshift(firstByte)
+      if (firstByte[0] === TLS_HANDSHAKE_BYTE) return this.#handshake(tcpSocket, stopWaiting)
       stopWaiting()
-      this.#serve(accepted)
+      this.#serve(tcpSocket)
     })
   }
 
-  #handshake(accepted: Socket, stopWaiting: () => void): void {
+  #handshake(tcpSocket: Socket, stopWaiting: () => void): void {
     const { handshaker, onSecure, onHandshakeFailed } = this.#options
-    const socket = handshaker.openStream(accepted, {
+    const socket = handshaker.openStream(tcpSocket, {
       accepted: principal => {
         if (principal !== null) this.#principals.set(socket, principal)
         stopWaiting()
-        onSecure(accepted, socket)
+        onSecure(tcpSocket, socket)
         this.#serve(socket)
       },
       rejected: reason => {
-        onHandshakeFailed(accepted, reason)
+        onHandshakeFailed(tcpSocket, reason)
         // Otherwise the rejected client would wait until `limitMs`.
-        accepted.destroy()
+        tcpSocket.destroy()
       }
     })
   }

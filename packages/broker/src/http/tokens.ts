@@ -27,18 +27,21 @@ interface TokenDigest {
 /** The bearer tokens of the admin port. Tokens are compared by digest, and never appear in logs or errors. */
 export class Tokens {
   readonly #options: TokensOptions
-  readonly #listed: readonly TokenDigest[]
-  #fromFile: readonly TokenDigest[] = []
+  readonly #configTokens: readonly TokenDigest[]
+  #fileTokens: readonly TokenDigest[] = []
   #readMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TokensOptions) {
     this.#options = options
-    this.#listed = options.listed.map((token, i) => ({ digest: digest(token), location: `admin.tokens ${i + 1}` }))
+    this.#configTokens = options.listed.map((token, i) => ({
+      digest: digest(token),
+      location: `admin.tokens ${i + 1}`
+    }))
   }
 
   /** Whether any token or token file is configured. */
   get isConfigured(): boolean {
-    return this.#listed.length > 0 || this.#options.filePath !== null
+    return this.#configTokens.length > 0 || this.#options.filePath !== null
   }
 
   /** Loads the token file at startup. Returns a message for the operator if it is unusable, otherwise null. */
@@ -55,12 +58,12 @@ export class Tokens {
   locationOf(authorization: string | undefined): string | null {
     const token = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1]
     this.#reread()
-    const presented = digest(token ?? '')
-    let found: string | null = null
-    for (const known of [...this.#listed, ...this.#fromFile]) {
-      found = timingSafeEqual(known.digest, presented) ? known.location : found
+    const presentedDigest = digest(token ?? '')
+    let location: string | null = null
+    for (const entry of [...this.#configTokens, ...this.#fileTokens]) {
+      location = timingSafeEqual(entry.digest, presentedDigest) ? entry.location : location
     }
-    return found
+    return location
   }
 
   #reread(): void {
@@ -73,14 +76,14 @@ export class Tokens {
   /** Loads the token file. On failure it returns the problem, and the file counts as empty. */
   #read(path: string): string | null {
     this.#readMs = this.#options.clock.monotonicMs()
-    this.#fromFile = []
+    this.#fileTokens = []
     const { disk, format } = this.#options
     const content = readText(disk, path)
     if ('problem' in content) return `admin.tokens.file ${path} ${content.problem}`
     const lines = content.text.split(/\r\n?|\n/).map(line => line.trim())
-    const bad = lines.findIndex(line => isToken(line) && !format.pattern.test(line))
-    if (bad >= 0) return `admin.tokens.file ${path}: line ${bad + 1} must be ${format.allowed}`
-    this.#fromFile = lines.flatMap((line, i) =>
+    const invalidIndex = lines.findIndex(line => isToken(line) && !format.pattern.test(line))
+    if (invalidIndex >= 0) return `admin.tokens.file ${path}: line ${invalidIndex + 1} must be ${format.allowed}`
+    this.#fileTokens = lines.flatMap((line, i) =>
       isToken(line) ? [{ digest: digest(line), location: `admin.tokens.file line ${i + 1}` }] : []
     )
     return null
@@ -108,7 +111,7 @@ function readText(disk: Disk, path: string): { readonly text: string } | { reado
   }
 }
 
-/** Comments may use any encoding. Decoding errors are not reported, because they would quote the file. */
+/** Falls back to Latin-1: the file's comments may use any encoding, and a decoding error could reveal a token. */
 function textOf(bytes: Buffer): string {
   try {
     return decodeText(bytes)

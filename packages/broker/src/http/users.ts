@@ -14,16 +14,16 @@ const LOGIN_CACHE_MS = 60_000
 const LOGIN_CACHE_MAX = 1_000
 /** Maximum failed logins per address and minute. */
 const FAILURES_MAX = 10
-const FAILURES_MS = 60_000
+const FAILURE_WINDOW_MS = 60_000
 const ADDRESSES_MAX = 10_000
 /** The paths of liveness and readiness probes, which must work without a password. */
-const PROBES = /^\/(health|ready)(\/|$)/
-const RUNBOOKS = /^\/runbooks(\/|$)/
-const METRICS = /^\/metrics$/
+const PROBE_PATHS = /^\/(health|ready)(\/|$)/
+const RUNBOOK_PATHS = /^\/runbooks(\/|$)/
+const METRICS_PATH = /^\/metrics$/
 
 /** Whether a path is served without a login and without TLS. */
 export function isOpenPath(path: string, isMetricsOpen: boolean): boolean {
-  return PROBES.test(path) || RUNBOOKS.test(path) || (isMetricsOpen && METRICS.test(path))
+  return PROBE_PATHS.test(path) || RUNBOOK_PATHS.test(path) || (isMetricsOpen && METRICS_PATH.test(path))
 }
 
 /** The result of HTTP Basic authentication. */
@@ -58,25 +58,25 @@ export class AdminUsers {
   }
 
   async authenticate({ headers, socket }: IncomingMessage): Promise<Login> {
-    const [, encoded = ''] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? []
-    if (encoded === '') return { user: null, isUser: false, result: LOGIN_REQUIRED }
-    const credentials = credentialsIn(encoded)
+    const [, base64 = ''] = /^Basic +(\S+)$/i.exec(headers.authorization ?? '') ?? []
+    if (base64 === '') return { user: null, isUser: false, result: LOGIN_REQUIRED }
+    const credentials = credentialsIn(base64)
     const { user } = credentials
-    const result = await this.#check(encoded, credentials, socket.remoteAddress ?? '')
+    const result = await this.#check(base64, credentials, socket.remoteAddress ?? '')
     return { user, isUser: this.#options.roles.has(user), result }
   }
 
-  async #check(encoded: string, credentials: Credentials, address: string): Promise<Role | AdminResponse> {
+  async #check(base64: string, credentials: Credentials, address: string): Promise<Role | AdminResponse> {
     const nowMs = this.#options.clock.monotonicMs()
-    const key = createHash('sha256').update(encoded).digest('base64')
-    const known = this.#cachedLogins.get(key)
-    if (known !== undefined && nowMs < known.untilMs) return known.role
+    const key = createHash('sha256').update(base64).digest('base64')
+    const cachedLogin = this.#cachedLogins.get(key)
+    if (cachedLogin !== undefined && nowMs < cachedLogin.untilMs) return cachedLogin.role
     if (this.#isRateLimited(address, nowMs)) return TOO_MANY_FAILURES
-    const role = await this.#roleBy(credentials)
+    const role = await this.#verifiedRole(credentials)
     // Check again, so that concurrent guesses cannot bypass the limit on failed logins.
     if (this.#isRateLimited(address, nowMs)) return TOO_MANY_FAILURES
     if (role === null) {
-      this.#failed(address, nowMs)
+      this.#recordFailure(address, nowMs)
       return LOGIN_REQUIRED
     }
     if (this.#cachedLogins.size >= LOGIN_CACHE_MAX) this.#cachedLogins.clear()
@@ -84,7 +84,7 @@ export class AdminUsers {
     return role
   }
 
-  async #roleBy({ user, password }: Credentials): Promise<Role | null> {
+  async #verifiedRole({ user, password }: Credentials): Promise<Role | null> {
     const isValid = await this.#options.check(user, password)
     return isValid === true ? (this.#options.roles.get(user) ?? null) : null
   }
@@ -94,12 +94,12 @@ export class AdminUsers {
     return failures !== undefined && nowMs < failures.untilMs && failures.count >= FAILURES_MAX
   }
 
-  #failed(address: string, nowMs: number): void {
-    const known = this.#failures.get(address)
-    if (known !== undefined && nowMs < known.untilMs) known.count++
+  #recordFailure(address: string, nowMs: number): void {
+    const failures = this.#failures.get(address)
+    if (failures !== undefined && nowMs < failures.untilMs) failures.count++
     else {
       if (this.#failures.size >= ADDRESSES_MAX) this.#failures.clear()
-      this.#failures.set(address, { count: 1, untilMs: nowMs + FAILURES_MS })
+      this.#failures.set(address, { count: 1, untilMs: nowMs + FAILURE_WINDOW_MS })
     }
   }
 }
@@ -109,10 +109,10 @@ interface Credentials {
   readonly password: string
 }
 
-function credentialsIn(encoded: string): Credentials {
-  const text = Buffer.from(encoded, 'base64').toString('utf8')
-  const at = text.indexOf(':')
-  return { user: text.slice(0, Math.max(0, at)), password: text.slice(at + 1) }
+function credentialsIn(base64: string): Credentials {
+  const text = Buffer.from(base64, 'base64').toString('utf8')
+  const colonIndex = text.indexOf(':')
+  return { user: text.slice(0, Math.max(0, colonIndex)), password: text.slice(colonIndex + 1) }
 }
 
 const LOGIN_REQUIRED: AdminResponse = {
@@ -127,7 +127,7 @@ const TOO_MANY_FAILURES: AdminResponse = {
 
 /** Presents a role as a TokenCheck, which passes if the role may use the route. */
 export function permissionsOf(role: Role, route: Route | null): TokenCheck {
-  const least: Role = route?.access === 'token' ? 'admin' : 'operate'
-  const isEnough = ROLES.indexOf(role) >= ROLES.indexOf(least)
-  return { isConfigured: true, accepts: () => isEnough }
+  const requiredRole: Role = route?.access === 'token' ? 'admin' : 'operate'
+  const hasRequiredRole = ROLES.indexOf(role) >= ROLES.indexOf(requiredRole)
+  return { isConfigured: true, accepts: () => hasRequiredRole }
 }

@@ -17,7 +17,7 @@ export interface TopicImage {
   readonly partitions: readonly PartitionImage[]
   /** The topic's own settings, without the broker's defaults. */
   readonly configs: ReadonlyMap<string, string>
-  /** Settings that the controller stored as defaults; they follow the replication factor. Undefined: none. */
+  /** The settings that the controller stored as defaults, if any. Their values depend on the replication factor. */
   readonly automatic?: ReadonlySet<string>
 }
 
@@ -58,7 +58,7 @@ export interface MetadataImage {
   records(): MetadataRecord[]
 }
 
-/** Bounds what a snapshot carries to 230 kB. Directories of topics deleted earlier are quarantined instead. */
+/** Limits the deleted topic ids in a snapshot to 230 kB. Directories of topics deleted earlier are quarantined. */
 export const DELETED_TOPICS_MAX = 10_000
 const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
@@ -90,8 +90,8 @@ export class MetadataState implements MetadataImage {
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
   /** The ids of deleted topics, oldest first, as evidence for a broker that was down during the deletion. */
-  readonly #deleted = new Set<string>()
-  readonly #nameByKey = new Map<string, string>()
+  readonly #deletedTopicIds = new Set<string>()
+  readonly #nameByCollisionKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
   /** Topics copied since the last `publish`. No reader has seen them, so they may be edited in place. */
@@ -111,7 +111,7 @@ export class MetadataState implements MetadataImage {
   }
 
   wasDeleted(topicId: string): boolean {
-    return this.#deleted.has(topicId) && !this.#nameById.has(topicId)
+    return this.#deletedTopicIds.has(topicId) && !this.#nameById.has(topicId)
   }
 
   topics(): Iterable<TopicImage> {
@@ -120,7 +120,7 @@ export class MetadataState implements MetadataImage {
 
   /** The topic whose name has this collision key, if any. */
   collidingTopic(key: string): string | undefined {
-    return this.#nameByKey.get(key)
+    return this.#nameByCollisionKey.get(key)
   }
 
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string> {
@@ -135,15 +135,15 @@ export class MetadataState implements MetadataImage {
 
   /** Applies one batch. Returns the names of the topics that changed or inherit a changed setting. */
   applyAll(records: Iterable<MetadataRecord>): ReadonlySet<string> {
-    const changed = new Set<string>()
+    const changedTopics = new Set<string>()
     for (const record of records) {
       const topic = this.apply(record)
-      if (topic !== null) changed.add(topic)
+      if (topic !== null) changedTopics.add(topic)
       if (!isInheritable(record)) continue
-      for (const name of this.#byName.keys()) changed.add(name)
+      for (const name of this.#byName.keys()) changedTopics.add(name)
     }
     this.publish()
-    return changed
+    return changedTopics
   }
 
   /** Freezes the current topic images. Until this is called, the next `apply` may edit them in place. */
@@ -156,9 +156,9 @@ export class MetadataState implements MetadataImage {
    */
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    const deletedTopicIds = [...this.#deleted]
-    const deleted = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
-    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deleted })
+    const deletedTopicIds = [...this.#deletedTopicIds]
+    const deletionFields = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
+    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deletionFields })
     if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
     const brokers = [...this.brokers.values()]
     for (const { isFenced: _, isStopping: __, isFull: ___, ...broker } of brokers) {
@@ -168,8 +168,8 @@ export class MetadataState implements MetadataImage {
       records.push({ type: 'broker-removed', nodeId: NO_BROKER, epoch: this.lastBrokerEpoch })
     }
     // Applying a registration sets `controllerId`, so the current controller's registration is repeated last.
-    const last = records.findLast(record => record.type === 'broker' && record.nodeId === this.controllerId)
-    if (last !== undefined) records.push(last)
+    const controllerRecord = records.findLast(record => record.type === 'broker' && record.nodeId === this.controllerId)
+    if (controllerRecord !== undefined) records.push(controllerRecord)
     for (const { nodeId, isFenced, isStopping, isFull = false } of brokers.toSorted(
       (a, b) => this.#rankOf(a) - this.#rankOf(b)
     )) {
@@ -205,8 +205,8 @@ export class MetadataState implements MetadataImage {
     const tables = [
       this.#byName,
       this.#nameById,
-      this.#nameByKey,
-      this.#deleted,
+      this.#nameByCollisionKey,
+      this.#deletedTopicIds,
       this.#drafts,
       this.#brokerConfigs,
       this.#groupConfigs
@@ -277,7 +277,7 @@ export class MetadataState implements MetadataImage {
     assert(!this.#byName.has(name), 'a topic name is free before it is used again')
     this.#setDraft({ name, id, partitions: [], configs: new Map(), automatic: new Set() })
     this.#nameById.set(id, name)
-    this.#nameByKey.set(collisionKey(name), name)
+    this.#nameByCollisionKey.set(collisionKey(name), name)
     this.topicsVersion++
     return name
   }
@@ -288,8 +288,8 @@ export class MetadataState implements MetadataImage {
   }
 
   #draft(topic: TopicImage): TopicDraft {
-    const existing = this.#drafts.get(topic.name)
-    if (existing !== undefined) return existing
+    const existingDraft = this.#drafts.get(topic.name)
+    if (existingDraft !== undefined) return existingDraft
     const { partitions, configs, automatic } = topic
     const copies = { partitions: [...partitions], configs: new Map(configs), automatic: new Set(automatic) }
     const draft = { ...topic, ...copies }
@@ -297,7 +297,7 @@ export class MetadataState implements MetadataImage {
     return draft
   }
 
-  /** An unclean start may have lost an unsynced tail: a new epoch lets clients notice (KIP-320). */
+  /** After an unclean shutdown, bumps the broker's leader epochs so that clients detect lost records (KIP-320). */
   #register(record: Extract<MetadataRecord, { type: 'broker' }>): void {
     const { type: _, isClean, ...broker } = record
     const { nodeId } = broker
@@ -328,8 +328,8 @@ export class MetadataState implements MetadataImage {
   }
 
   #findController(fallbackId: number): void {
-    const available = [...this.brokers.values()].find(each => !each.isFenced && !each.isStopping)
-    this.controllerId = available?.nodeId ?? fallbackId
+    const liveBroker = [...this.brokers.values()].find(each => !each.isFenced && !each.isStopping)
+    this.controllerId = liveBroker?.nodeId ?? fallbackId
   }
 
   #setPartition(record: Extract<MetadataRecord, { type: 'partition' }>): string {
@@ -362,15 +362,16 @@ export class MetadataState implements MetadataImage {
     this.#nameById.delete(topicId)
     this.#rememberDeleted(topicId)
     this.remote.removeTopic(topicId)
-    this.#nameByKey.delete(collisionKey(topic.name))
+    this.#nameByCollisionKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name
   }
 
   #rememberDeleted(topicId: string): void {
-    this.#deleted.add(topicId)
-    const [oldest] = this.#deleted
-    if (this.#deleted.size > DELETED_TOPICS_MAX && oldest !== undefined) this.#deleted.delete(oldest)
+    this.#deletedTopicIds.add(topicId)
+    const [oldestId] = this.#deletedTopicIds
+    if (this.#deletedTopicIds.size > DELETED_TOPICS_MAX && oldestId !== undefined)
+      this.#deletedTopicIds.delete(oldestId)
   }
 
   #setConfig(record: Extract<MetadataRecord, { type: 'config' }>): string | null {

@@ -34,12 +34,12 @@ export function minInSyncOfTopic(
   { configs, automatic }: TopicConfigs,
   brokerSetting: MinInSyncSetting
 ): MinInSyncSetting {
-  const own = parseMinInSync(configs.get(MIN_IN_SYNC))
-  if (own === null) return brokerSetting
-  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(own, brokerSetting ?? own) : own
+  const topicSetting = parseMinInSync(configs.get(MIN_IN_SYNC))
+  if (topicSetting === null) return brokerSetting
+  return automatic?.has(MIN_IN_SYNC) === true ? Math.max(topicSetting, brokerSetting ?? topicSetting) : topicSetting
 }
 
-/** Like every stored setting, one that cannot be parsed counts as not set. */
+/** Returns null for a missing or unparsable value. As with every stored setting, both count as unset. */
 export function parseMinInSync(text: string | null | undefined): MinInSyncSetting {
   const value = Number(text ?? Number.NaN)
   return Number.isInteger(value) && value >= 1 ? value : null

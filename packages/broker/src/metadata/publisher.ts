@@ -4,7 +4,7 @@ import type { Clock } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import type { DirectoryAssignment, MetadataImage, TopicImage } from './image.ts'
 
-// The subsystems are declared by their shape, because they are in layers above the metadata.
+// These are structural types, because the metadata layer must not import the subsystems above it.
 interface LocalReplicas {
   readonly recoverySyncs: { whenDurable(): Promise<void> | null }
   onReopened: (() => void) | null
@@ -19,7 +19,10 @@ export interface MetadataPublisherOptions {
   readonly nodeId: number
   readonly controller: {
     readonly image: MetadataImage
-    onImage(listener: (changed: ReadonlySet<string>) => Promise<void> | null, known: readonly TopicImage[]): void
+    onImage(
+      listener: (changedTopics: ReadonlySet<string>) => Promise<void> | null,
+      knownTopics: readonly TopicImage[]
+    ): void
     assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<unknown>
   }
   readonly partitions: LocalReplicas
@@ -37,7 +40,7 @@ export interface MetadataChangeLog {
 export class MetadataPublisher {
   readonly #options: MetadataPublisherOptions
   /** The topics when `openPartitions` began. `start` catches up with the changes since then. */
-  #opened: readonly TopicImage[] = []
+  #initialTopics: readonly TopicImage[] = []
   #events: MetadataChangeLog | null = null
 
   constructor(options: MetadataPublisherOptions) {
@@ -48,10 +51,10 @@ export class MetadataPublisher {
   async openPartitions(checkCancelled: () => void): Promise<void> {
     const { clock, nodeId, controller, partitions } = this.#options
     const { image } = controller
-    this.#opened = [...image.topics()]
-    const names = this.#opened.map(({ name }) => name)
-    await runSliced(clock, cancellable(checkCancelled, partitions.applySteps(image, names)))
-    await runSliced(clock, cancellable(checkCancelled, partitions.cleanUpDirectories(image)))
+    this.#initialTopics = [...image.topics()]
+    const names = this.#initialTopics.map(({ name }) => name)
+    await runSliced(clock, withCancellation(checkCancelled, partitions.applySteps(image, names)))
+    await runSliced(clock, withCancellation(checkCancelled, partitions.cleanUpDirectories(image)))
     await partitions.recoverySyncs.whenDurable()
     await controller.assignDirectories(nodeId, partitions.takeAssignments())
   }
@@ -66,14 +69,14 @@ export class MetadataPublisher {
       void controller.assignDirectories(nodeId, partitions.takeAssignments())
     }
     partitions.onReopened = onApplied
-    controller.onImage(changed => {
+    controller.onImage(changedTopics => {
       applySettings()
-      events.changed(changed)
-      const applied = partitions.applyDelta(image, changed)
-      if (applied === null) onApplied()
-      return applied?.then(onApplied) ?? null
-    }, this.#opened)
-    this.#opened = []
+      events.changed(changedTopics)
+      const completion = partitions.applyDelta(image, changedTopics)
+      if (completion === null) onApplied()
+      return completion?.then(onApplied) ?? null
+    }, this.#initialTopics)
+    this.#initialTopics = []
   }
 
   /** Logs the cluster events that are still being aggregated. */
@@ -84,7 +87,7 @@ export class MetadataPublisher {
 }
 
 /** Wraps `steps` with a cancellation check after each step. */
-function* cancellable(checkCancelled: () => void, steps: Iterable<void>): Generator<void, void> {
+function* withCancellation(checkCancelled: () => void, steps: Iterable<void>): Generator<void, void> {
   for (const _ of steps) {
     checkCancelled()
     yield

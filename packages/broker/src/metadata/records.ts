@@ -33,7 +33,7 @@ export interface PartitionImage {
   /** The last leader epoch that began with an unclean election. Undefined: none. */
   readonly uncleanEpoch?: number
   /**
-   * Where the winner's log ended at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
+   * The new leader's log end at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
    * an election that does not record the end, as by an older controller, leaves the previous value in place.
    */
   readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
@@ -101,7 +101,7 @@ export type MetadataRecord =
       readonly name: string
       readonly key: string
       readonly value: string | null
-      /** See TopicImage. Undefined: a user has set it, or it was written before this field existed. */
+      /** See `TopicImage.automatic`. Undefined if a user set the value, or if the record predates this field. */
       readonly isAutomatic?: boolean
     }
   /** Adds or removes an ACL. */
@@ -122,32 +122,32 @@ export type MetadataRecord =
 
 export type ConfigResource = 'topic' | 'broker' | 'group'
 
-const VERSION = 0
+const RECORD_VERSION = 0
 const MSGPACK_ARRAY_32 = 0xdd
-const OPTIONS = { useRecords: false, moreTypes: false }
+const MSGPACK_OPTIONS = { useRecords: false, moreTypes: false }
 
-/** A record from a newer release, or invalid bytes. The broker does not guess, so the metadata log is unreadable. */
+/** Thrown for invalid bytes or a record from a newer release. Either makes the metadata log unreadable. */
 export class UnknownMetadataRecord extends Error {
   override readonly name = 'UnknownMetadataRecord'
 }
 
 /** The metadata is valid, but a newer release wrote it. */
 export class NewerMetadata extends UnknownMetadataRecord {
-  constructor(what: string) {
-    const supported = `this release supports metadata.version up to ${metadataLevelOf(LATEST_VERSION)}`
-    super(`${what}; ${supported}. Start this broker with the newer release; nothing was changed`)
+  constructor(reason: string) {
+    const supportText = `this release supports metadata.version up to ${metadataLevelOf(LATEST_VERSION)}`
+    super(`${reason}; ${supportText}. Start this broker with the newer release; nothing was changed`)
   }
 }
 
 /** Encodes and decodes records as msgpack maps `{v: version, ...record}`, alone or in an array. */
 export class RecordCodec {
-  readonly #packr = new Packr(OPTIONS)
-  readonly #unpackr = new Unpackr(OPTIONS)
+  readonly #packr = new Packr(MSGPACK_OPTIONS)
+  readonly #unpackr = new Unpackr(MSGPACK_OPTIONS)
 
   /** Encodes one batch, or one chunk of a snapshot. */
   encodeAll(records: readonly MetadataRecord[]): Buffer {
     return Buffer.from(
-      this.#packr.pack(records.map(record => ({ v: VERSION, ...metadataRecord.convert(record, 'encode') })))
+      this.#packr.pack(records.map(record => ({ v: RECORD_VERSION, ...metadataRecord.convert(record, 'encode') })))
     )
   }
 
@@ -179,13 +179,13 @@ export class RecordCodec {
     if (typeof value !== 'object' || value === null || !('v' in value) || !('type' in value)) {
       throw new UnknownMetadataRecord('a metadata record is not a map with a version and a type')
     }
-    if (value.v !== VERSION || !isRecordType(value.type)) {
+    if (value.v !== RECORD_VERSION || !isRecordType(value.type)) {
       throw new NewerMetadata(
-        `metadata record ${String(value.type)} v${String(value.v)}: this program knows v${VERSION}`
+        `metadata record ${String(value.type)} v${String(value.v)}: this program knows v${RECORD_VERSION}`
       )
     }
-    const { v: _, ...stored } = value
-    const record = metadataRecord.convert(stored, 'decode') as MetadataRecord
+    const { v: _, ...storedFields } = value
+    const record = metadataRecord.convert(storedFields, 'decode') as MetadataRecord
     if (record.type === 'protocol-version' && record.version > LATEST_VERSION) {
       throw new NewerMetadata(`the cluster is at metadata.version ${metadataLevelOf(record.version)}`)
     }
@@ -193,20 +193,20 @@ export class RecordCodec {
   }
 }
 
-type Declared = typeof RECORDS
-type Undeclared = {
+type RecordDeclarations = typeof RECORDS
+type UndeclaredField = {
   [Type in MetadataRecord['type']]: Exclude<
     keyof (MetadataRecord & { type: Type }),
-    keyof Declared[Type]['shape']['fields'] | 'type'
+    keyof RecordDeclarations[Type]['shape']['fields'] | 'type'
   >
 }[MetadataRecord['type']]
 
-/** Does not compile while a record has a field that the table lacks. */
-const DECLARED: Declared & Record<Undeclared, never> = RECORDS
+/** This assignment fails to compile if a record type has a field that RECORDS does not declare. */
+const RECORD_DECLARATIONS: RecordDeclarations & Record<UndeclaredField, never> = RECORDS
 
 /** The protocol version that the cluster must have reached before `record` is written. */
 export function versionNeededBy(record: MetadataRecord): number {
-  const { since, shape } = DECLARED[record.type]
+  const { since, shape } = RECORD_DECLARATIONS[record.type]
   const fields: Readonly<Record<string, Shape<unknown>>> = shape.fields
   const isSubjectAcl = record.type === 'acl' && record.rule.resourceType === 'SUBJECT'
   let version: number = isSubjectAcl ? SUBJECT_ACL_VERSION : since
@@ -223,11 +223,11 @@ const RECORDS_PER_CHUNK = 1_000
 export function* chunksOf(records: readonly MetadataRecord[]): Generator<readonly MetadataRecord[]> {
   let start = 0
   let count = 0
-  for (const [at, record] of records.entries()) {
+  for (const [index, record] of records.entries()) {
     count += record.type === 'remote-log' ? 1 + record.added.length : 1
-    if (count < RECORDS_PER_CHUNK && at < records.length - 1) continue
-    yield records.slice(start, at + 1)
-    start = at + 1
+    if (count < RECORDS_PER_CHUNK && index < records.length - 1) continue
+    yield records.slice(start, index + 1)
+    start = index + 1
     count = 0
   }
 }

@@ -1,6 +1,6 @@
 // The part of the metadata that describes the object store: its id, the last backup, and each partition's segments.
 
-/** A range of a partition's batches, as one object. */
+/** Consecutive batches of a partition, stored as one object in the object store. */
 export interface RemoteSegment {
   readonly baseOffset: number
   /** The offset after the segment's last record. */
@@ -8,7 +8,7 @@ export interface RemoteSegment {
   /** The object's key is built from `baseOffset`, `sequence` and `nonce`. */
   readonly sequence: number
   readonly nonce: number
-  /** The size of the batches, which the index follows. */
+  /** The size of the batches. The index follows them in the object. */
   readonly sizeBytes: number
   readonly indexBytes: number
   /** The largest record timestamp or, if no record has one, the time of the last append. */
@@ -94,8 +94,8 @@ export class RemoteTable {
     if (this.store !== null) yield { type: 'remote-store', ...this.store }
     for (const { topicId, index, log } of this.all()) {
       const { segments, sizeBytes: _, ...bounds } = log
-      for (let at = 0; at === 0 || at < segments.length; at += SEGMENTS_PER_RECORD) {
-        const added = segments.slice(at, at + SEGMENTS_PER_RECORD)
+      for (let start = 0; start === 0 || start < segments.length; start += SEGMENTS_PER_RECORD) {
+        const added = segments.slice(start, start + SEGMENTS_PER_RECORD)
         const endOffset = added.at(-1)?.endOffset ?? log.endOffset
         yield { type: 'remote-log', topicId, index, ...bounds, endOffset, added }
       }
@@ -110,7 +110,7 @@ export function mayHaveDiverged(log: RemoteLog, uncleanEpoch = -1): boolean {
 
 /**
  * The prefixes that may hold a segment, in the order to try them. There are several after the restore of a restored
- * cluster, which may have copied the segment since its cut. A canonical URL has no spaces.
+ * cluster, which may have copied the segment since its backup. Spaces separate the URLs, which contain none.
  */
 export function urlsOf(origin: string): string[] {
   return origin.split(' ')
@@ -132,11 +132,14 @@ function retainedSegments(segments: readonly RemoteSegment[], record: RemoteLogR
   const { startOffset, added, copiedOffset = 0 } = record
   const untilOffset = added[0]?.baseOffset ?? record.endOffset
   if (untilOffset <= startOffset) return []
-  const retained = segments.slice(segmentIndexAt(segments, startOffset), segmentIndexAt(segments, untilOffset - 1) + 1)
-  for (const [at, segment] of retained.entries()) {
+  const remainingSegments = segments.slice(
+    segmentIndexAt(segments, startOffset),
+    segmentIndexAt(segments, untilOffset - 1) + 1
+  )
+  for (const [index, segment] of remainingSegments.entries()) {
     if (segment.baseOffset >= copiedOffset) break
-    const { origin, ...copied } = segment
-    if (origin !== undefined) retained[at] = copied
+    const { origin, ...copiedSegment } = segment
+    if (origin !== undefined) remainingSegments[index] = copiedSegment
   }
-  return retained
+  return remainingSegments
 }

@@ -1,5 +1,5 @@
 // Checks whether a topic name is valid and whether it collides with another.
-const NAME = /^[a-zA-Z0-9._-]+$/
+const NAME_PATTERN = /^[a-zA-Z0-9._-]+$/
 const NAME_LENGTH_MAX = 249
 /** A topic with this name would share the directory of the metadata log. */
 const METADATA_TOPIC = '__cluster_metadata'
@@ -19,7 +19,7 @@ export function nameProblem(name: string): string | null {
   if (name === JOURNAL_TOPIC) return `${JOURNAL_TOPIC} is reserved for files of the broker`
   if (name.length > NAME_LENGTH_MAX)
     return `a topic name has at most ${NAME_LENGTH_MAX} characters; this one has ${name.length}`
-  return NAME.test(name) ? null : 'a topic name consists of letters, digits, ".", "_" and "-"'
+  return NAME_PATTERN.test(name) ? null : 'a topic name consists of letters, digits, ".", "_" and "-"'
 }
 
 /** Names that differ only in "." and "_" collide in metric names, as in Kafka. */
@@ -28,29 +28,32 @@ export function collisionKey(name: string): string {
 }
 
 /** The broker creates these topics when it first needs them, so no other topic may take their place. */
-const RESERVED = [...INTERNAL_TOPICS]
+const RESERVED_NAMES = [...INTERNAL_TOPICS]
 
 /** Finds collisions of new topic names with reserved ones, and on a case-insensitive file system with all others. */
 export class NameCollisions {
   /** Topic names by their lower-case form; null on a case-sensitive file system. */
-  readonly #byFolded: Map<string, string> | null
+  readonly #byLowercaseName: Map<string, string> | null
 
   /** `topics` is read only if `ignoresCase`. */
   constructor(topics: Iterable<{ readonly name: string }>, ignoresCase: boolean) {
-    const names = ignoresCase ? [...RESERVED, METADATA_TOPIC, JOURNAL_TOPIC, ...Array.from(topics, nameOf)] : null
-    this.#byFolded = names === null ? null : new Map(names.map(name => [name.toLowerCase(), name]))
+    const names = ignoresCase ? [...RESERVED_NAMES, METADATA_TOPIC, JOURNAL_TOPIC, ...Array.from(topics, nameOf)] : null
+    this.#byLowercaseName = names === null ? null : new Map(names.map(name => [name.toLowerCase(), name]))
   }
 
   /** Why a new topic cannot have this name; null when it can. */
   problemOf(name: string): string | null {
-    const reserved = RESERVED.find(each => each !== name && each === collisionKey(name))
-    if (reserved !== undefined) return `${name} collides with ${reserved}: "." and "_" are the same in metric names`
-    const other = this.#byFolded?.get(name.toLowerCase()) ?? name
-    return other === name ? null : `${name} collides with ${other}: the file system of log.dirs ignores case`
+    const reservedName = RESERVED_NAMES.find(each => each !== name && each === collisionKey(name))
+    if (reservedName !== undefined)
+      return `${name} collides with ${reservedName}: "." and "_" are the same in metric names`
+    const existingName = this.#byLowercaseName?.get(name.toLowerCase()) ?? name
+    return existingName === name
+      ? null
+      : `${name} collides with ${existingName}: the file system of log.dirs ignores case`
   }
 
   add(name: string): void {
-    this.#byFolded?.set(name.toLowerCase(), name)
+    this.#byLowercaseName?.set(name.toLowerCase(), name)
   }
 }
 

@@ -12,7 +12,7 @@ export interface HandshakeListener {
 /** The step between accepting a socket and its first request, such as a TLS handshake. */
 export interface Acceptor {
   /** Takes over the accepted socket. What the peer sends is decrypted; what is written to the result is encrypted. */
-  open(accepted: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket
+  open(tcpSocket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket
 }
 
 /**
@@ -20,27 +20,27 @@ export interface Acceptor {
  * built around the accepted handle. `handle` is what net.Server itself passes; the option is not documented, hence
  * the check, and the test that a Node upgrade would break first.
  */
-export function adopt(accepted: net.Socket, onread: ReadInto): net.Socket {
-  const handle = takeHandle(accepted)
-  if (handle === null) return accepted
+export function adopt(tcpSocket: net.Socket, onread: ReadInto): net.Socket {
+  const handle = takeHandle(tcpSocket)
+  if (handle === null) return tcpSocket
   return new net.Socket({ handle, onread, allowHalfOpen: true } as unknown as net.SocketConstructorOpts)
 }
 
 /**
- * Makes a plaintext socket that is already in use read into `into`. Any other socket keeps emitting 'data' events,
+ * Makes a plaintext socket that is already in use read into `target`. Any other socket keeps emitting 'data' events,
  * possibly several before an awaiting caller resumes.
  */
-export function readInto(socket: net.Socket, into: ReadInto): net.Socket {
+export function readInto(socket: net.Socket, target: ReadInto): net.Socket {
   if (socket.constructor !== net.Socket) return socket
-  return adopt(socket, { buffer: () => into.buffer(), callback: count => into.callback(count) })
+  return adopt(socket, { buffer: () => target.buffer(), callback: count => target.callback(count) })
 }
 
 /** Detaches the handle and destroys the socket object, leaving the connection open. Null if it was already closed. */
-export function takeHandle(accepted: net.Socket): object | null {
-  const internals = accepted as unknown as { _handle: object | null }
+export function takeHandle(tcpSocket: net.Socket): object | null {
+  const internals = tcpSocket as unknown as { _handle: object | null }
   const handle = internals._handle
   internals._handle = null
-  accepted.destroy()
+  tcpSocket.destroy()
   return handle
 }
 
@@ -48,11 +48,11 @@ export function takeHandle(accepted: net.Socket): object | null {
 export const handoffAcceptor: Acceptor = {
   open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
     socket.on('data', (chunk: Buffer) => {
-      for (let at = 0; at < chunk.length; ) {
+      for (let position = 0; position < chunk.length; ) {
         const target = read.buffer()
-        const count = Math.min(target.length, chunk.length - at)
-        target.set(chunk.subarray(at, at + count))
-        at += count
+        const count = Math.min(target.length, chunk.length - position)
+        target.set(chunk.subarray(position, position + count))
+        position += count
         if (!read.callback(count)) socket.pause()
       }
     })

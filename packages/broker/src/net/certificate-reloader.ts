@@ -12,7 +12,7 @@ import type { TlsAcceptor } from './tls-acceptor.ts'
 /** How often the files are read again. */
 const RELOAD_INTERVAL_MS = 10_000
 const TLS_SETTING = /(^|\.)ssl\./
-/** The settings of the broker's own key. The others decide who gets access. */
+/** Matches the keystore settings. The other TLS settings determine which clients may connect. */
 const KEYSTORE_SETTING = /(^|\.)ssl\.(keystore|key)\./
 
 export interface CertificateReloaderOptions {
@@ -49,7 +49,7 @@ export class CertificateReloader {
     this.#scheduleReload()
   }
 
-  /** Rejects with a message for the operator. */
+  /** Loads the listener's TLS configuration. Rejects with a message for the operator. */
   static async open(listener: string, options: CertificateReloaderOptions): Promise<CertificateReloader> {
     return new CertificateReloader(listener, options, await listenerTls(listener, options))
   }
@@ -67,8 +67,8 @@ export class CertificateReloader {
     this.#hasSeenMetadata ||= image() !== null
     try {
       const layers = dynamicLayers(config, image())
-      const isFirst = this.#isProvisional && hasTlsSettings(layers)
-      const state = isFirst ? this.#initialState() : this.#tls.read(this.#settings(layers))
+      const isFirstDynamicLoad = this.#isProvisional && hasTlsSettings(layers)
+      const state = isFirstDynamicLoad ? this.#initialState() : this.#tls.read(this.#settings(layers))
       const isChanged = state.fingerprint !== this.#state.fingerprint
       if (isChanged) this.#tls.update(this.acceptor, state)
       if (image() !== null) this.#isProvisional = false
@@ -92,16 +92,16 @@ export class CertificateReloader {
    */
   #initialState(): TlsState {
     const { broker, clusterDefault } = dynamicLayers(this.#options.config, this.#options.image())
-    const usable = (layers: DynamicLayers): TlsState => {
+    const loadState = (layers: DynamicLayers): TlsState => {
       const state = this.#tls.read(this.#settings(layers))
       this.#tls.createAcceptor(state)
       return state
     }
     try {
-      return usable({ broker, clusterDefault })
+      return loadState({ broker, clusterDefault })
     } catch (error) {
       if (![...broker.keys(), ...clusterDefault.keys()].some(name => KEYSTORE_SETTING.test(name))) throw error
-      const state = usable({ broker: withoutKeystore(broker), clusterDefault: withoutKeystore(clusterDefault) })
+      const state = loadState({ broker: withoutKeystore(broker), clusterDefault: withoutKeystore(clusterDefault) })
       this.#report(error)
       return state
     }

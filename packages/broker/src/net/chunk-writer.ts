@@ -20,7 +20,7 @@ export interface ChunkWriterOptions {
 export class ChunkWriter {
   readonly #options: ChunkWriterOptions
   #partIndex = 0
-  /** Bytes already written from the next source. */
+  /** The bytes of the current part that have already been written. */
   #partOffset = 0
   #writtenMs = 0
   #sliceBeganMs = 0

@@ -61,7 +61,7 @@ export class Connection implements OutboxOwner {
   #isReadStopped = false
   #isWaitingForBudget = false
   #isWaitingForTurn = false
-  #throttle: Timer | null = null
+  #throttleTimer: Timer | null = null
   #sliceBeganMs = 0
   #hasPeerEnded = false
   #isFinishing = false
@@ -71,7 +71,7 @@ export class Connection implements OutboxOwner {
   #isHandshaking = false
 
   /** Takes over the accepted socket's handle, so that reads go into our own buffers instead of a fresh 64 KiB each. */
-  constructor(accepted: net.Socket, options: ConnectionOptions) {
+  constructor(tcpSocket: net.Socket, options: ConnectionOptions) {
     this.#options = options
     this.#lastActivityMs = options.clock.refresh()
     const { authentication = null } = options.session
@@ -84,7 +84,7 @@ export class Connection implements OutboxOwner {
       onFrame: frame => this.#onFrame(frame)
     })
     this.#openedMs = this.#lastActivityMs
-    this.#socket = this.#openSocket(accepted)
+    this.#socket = this.#openSocket(tcpSocket)
     this.#outbox = new Outbox({
       socket: this.#socket,
       owner: this,
@@ -163,16 +163,16 @@ export class Connection implements OutboxOwner {
 
   /** Mutes the connection. The response with the throttle time is still sent immediately (KIP-219). */
   throttle(durationMs: number): void {
-    this.#throttle?.cancel()
-    this.#throttle = this.#options.after(durationMs, () => {
-      this.#throttle = null
+    this.#throttleTimer?.cancel()
+    this.#throttleTimer = this.#options.after(durationMs, () => {
+      this.#throttleTimer = null
       this.#sliceBeganMs = this.#options.clock.refresh()
       this.#resumeReading()
     })
   }
 
   get isThrottled(): boolean {
-    return this.#throttle !== null
+    return this.#throttleTimer !== null
   }
 
   onDrained(): void {
@@ -192,7 +192,7 @@ export class Connection implements OutboxOwner {
     if (this.#isClosed) return
     this.#isClosed = true
     if (!isNormalClose(reason)) this.#options.probe.networkError(reason)
-    this.#throttle?.cancel()
+    this.#throttleTimer?.cancel()
     this.#socket.destroy()
     this.#reader.release()
     this.#outbox.close()
@@ -200,12 +200,12 @@ export class Connection implements OutboxOwner {
     this.#options.onClosed(this, { reason, detail: isNormalClose(reason) ? detail : `${reason}: ${detail}`, request })
   }
 
-  #openSocket(accepted: net.Socket): net.Socket {
+  #openSocket(tcpSocket: net.Socket): net.Socket {
     const { session } = this.#options
     const read = { buffer: () => this.#reader.target(), callback: (count: number) => this.#onRead(count) }
-    if (this.#options.acceptor === null) return adopt(accepted, read)
+    if (this.#options.acceptor === null) return adopt(tcpSocket, read)
     this.#isHandshaking = true
-    return this.#options.acceptor.open(accepted, read, {
+    return this.#options.acceptor.open(tcpSocket, read, {
       accepted: principal => {
         this.#isHandshaking = false
         if (principal !== null) session.principal = principal
@@ -282,7 +282,7 @@ export class Connection implements OutboxOwner {
     return (
       this.#isWaitingForBudget ||
       this.#isWaitingForTurn ||
-      this.#throttle !== null ||
+      this.#throttleTimer !== null ||
       this.#outbox.pendingCount >= this.#options.inFlightMax ||
       this.#outbox.isFull ||
       this.#outbox.holdsBack

@@ -23,16 +23,16 @@ export function openFilesMax(): number | null {
  */
 export function connectionsThatFit(configuredMax: number, filesMax: number | null): number {
   if (filesMax === null) return configuredMax
-  return Math.max(1, Math.min(configuredMax, filesMax - reserved(filesMax)))
+  return Math.max(1, Math.min(configuredMax, filesMax - reservedDescriptors(filesMax)))
 }
 
 /** How many segment files may be open: the reserved descriptors, minus some for startup, shutdown and admin port. */
 export function segmentFilesThatFit(filesMax: number | null): number {
   if (filesMax === null) return SEGMENT_FILES_MAX
-  return Math.min(SEGMENT_FILES_MAX, reserved(filesMax) - RESERVED_MIN / 2)
+  return Math.min(SEGMENT_FILES_MAX, reservedDescriptors(filesMax) - RESERVED_MIN / 2)
 }
 
-function reserved(filesMax: number): number {
+function reservedDescriptors(filesMax: number): number {
   return Math.max(RESERVED_MIN, Math.ceil(filesMax * RESERVED_SHARE))
 }
 

@@ -23,13 +23,13 @@ export interface FrameReaderOptions {
 
 /**
  * Splits a byte stream into frames, with at most one partial copy per frame. Reads go into the shared scratch buffer,
- * and complete frames are passed on in place. An incomplete frame is copied to a dedicated buffer (`#partial`), into
+ * and complete frames are passed on in place. An incomplete frame is copied to its own buffer (`#partialFrame`), into
  * which the socket then reads up to the frame's end. That buffer doubles as data arrives, or starts at the size of the
  * connection's largest frame so far. So a forged length field cannot allocate more than 64 KiB.
  */
 export class FrameReader {
   readonly #options: FrameReaderOptions
-  #partial: Buffer | null = null
+  #partialFrame: Buffer | null = null
   #partialBytes = 0
   #chargedBytes = 0
   #largestFrameBytes = 0
@@ -50,16 +50,16 @@ export class FrameReader {
 
   /** Where the next socket read must go. */
   target(): Buffer {
-    const partial = this.#backlog === null ? this.#partial : null
+    const frameBuffer = this.#backlog === null ? this.#partialFrame : null
     this.#isTargetPartial =
-      partial !== null && this.#partialBytes < partial.length && this.#partialBytes >= LENGTH_BYTES
-    if (partial === null || !this.#isTargetPartial) return this.#options.scratch
-    return partial.subarray(this.#partialBytes, Math.min(partial.length, frameTotalBytes(partial)))
+      frameBuffer !== null && this.#partialBytes < frameBuffer.length && this.#partialBytes >= LENGTH_BYTES
+    if (frameBuffer === null || !this.#isTargetPartial) return this.#options.scratch
+    return frameBuffer.subarray(this.#partialBytes, Math.min(frameBuffer.length, frameTotalBytes(frameBuffer)))
   }
 
   /** True while a frame has begun and not ended. */
   get isMidFrame(): boolean {
-    return this.#partial !== null
+    return this.#partialFrame !== null
   }
 
   /** Whether the memory budget denied a larger buffer. Stop reading, and call `resume` when memory is released. */
@@ -83,9 +83,9 @@ export class FrameReader {
 
   /** Buffers `count` bytes that were read into `target()` while the reader is paused. */
   addToBacklog(count: number): void {
-    const partial = this.#partial
+    const frameBuffer = this.#partialFrame
     const source =
-      this.#isTargetPartial && partial !== null ? partial.subarray(this.#partialBytes) : this.#options.scratch
+      this.#isTargetPartial && frameBuffer !== null ? frameBuffer.subarray(this.#partialBytes) : this.#options.scratch
     const chunk = Buffer.from(source.subarray(0, count))
     if (this.#backlog === null) this.#backlog = chunk
     else {
@@ -104,13 +104,13 @@ export class FrameReader {
         : Buffer.concat([this.#backlog, ...this.#backlogTail])
     this.#clearBacklog()
     if (backlog !== null) this.#consume(backlog, backlog.length, true)
-    else if (this.#partial !== null && this.#partialBytes === this.#partial.length) this.#grow()
+    else if (this.#partialFrame !== null && this.#partialBytes === this.#partialFrame.length) this.#grow()
     this.#chargeBacklog()
   }
 
   release(): void {
-    if (this.#partial !== null) this.#options.pool.give(this.#partial)
-    this.#partial = null
+    if (this.#partialFrame !== null) this.#options.pool.give(this.#partialFrame)
+    this.#partialFrame = null
     this.#partialBytes = 0
     this.#isReleased = true
     this.#clearBacklog()
@@ -141,36 +141,36 @@ export class FrameReader {
 
   /** `isBacklog` means that `buffer` is this reader's backlog, not the shared scratch buffer. */
   #consume(buffer: Buffer, end: number, isBacklog: boolean): void {
-    let at = 0
-    while (at < end && !this.#isReleased) {
-      if (this.#partial !== null) {
-        const partial: Buffer = this.#partial
-        if (this.#partialBytes === partial.length && !this.#grow()) break
-        at += this.#fillPartial(buffer, at, end)
+    let position = 0
+    while (position < end && !this.#isReleased) {
+      if (this.#partialFrame !== null) {
+        const frameBuffer: Buffer = this.#partialFrame
+        if (this.#partialBytes === frameBuffer.length && !this.#grow()) break
+        position += this.#fillPartial(buffer, position, end)
         if (!this.#completePartial()) break
         continue
       }
-      const frameEnd = end - at < LENGTH_BYTES ? end + 1 : at + this.#checkedTotalBytes(buffer, at)
+      const frameEnd = end - position < LENGTH_BYTES ? end + 1 : position + this.#checkedTotalBytes(buffer, position)
       if (frameEnd > end) {
-        this.#beginPartial(buffer, at, end)
+        this.#beginPartial(buffer, position, end)
         return
       }
-      const start = at + LENGTH_BYTES
-      at = frameEnd
+      const start = position + LENGTH_BYTES
+      position = frameEnd
       if (!this.#options.onFrame(buffer.subarray(start, frameEnd))) break
     }
-    if (at === end || this.#isReleased) return
-    const rest = buffer.subarray(at, end)
+    if (position === end || this.#isReleased) return
+    const remainder = buffer.subarray(position, end)
     // The next read of any connection overwrites the scratch buffer, so unconsumed bytes are copied.
-    this.#backlog = isBacklog ? rest : Buffer.from(rest)
+    this.#backlog = isBacklog ? remainder : Buffer.from(remainder)
   }
 
   #fillPartial(buffer: Buffer, start: number, end: number): number {
-    const partial = this.#partial as Buffer
-    const wantedBytes =
-      this.#partialBytes < LENGTH_BYTES ? LENGTH_BYTES : Math.min(partial.length, frameTotalBytes(partial))
-    const count = Math.min(end - start, wantedBytes - this.#partialBytes)
-    buffer.copy(partial, this.#partialBytes, start, start + count)
+    const frameBuffer = this.#partialFrame as Buffer
+    const targetBytes =
+      this.#partialBytes < LENGTH_BYTES ? LENGTH_BYTES : Math.min(frameBuffer.length, frameTotalBytes(frameBuffer))
+    const count = Math.min(end - start, targetBytes - this.#partialBytes)
+    buffer.copy(frameBuffer, this.#partialBytes, start, start + count)
     this.#partialBytes += count
     return count
   }
@@ -182,52 +182,52 @@ export class FrameReader {
     let bufferBytes = Math.min(totalBytes, trustedBytes)
     // If the budget is exhausted, start with the uncharged size, and grow when more data arrives.
     if (!this.#charge(bufferBytes)) bufferBytes = Math.min(bufferBytes, Math.max(UNTRUSTED_BYTES, receivedBytes))
-    this.#partial = this.#options.pool.take(bufferBytes)
-    buffer.copy(this.#partial, 0, start, end)
+    this.#partialFrame = this.#options.pool.take(bufferBytes)
+    buffer.copy(this.#partialFrame, 0, start, end)
     this.#partialBytes = receivedBytes
   }
 
   /** Emits the partial frame if it is now complete. Returns whether the reader may continue. */
   #completePartial(): boolean {
-    const partial = this.#partial as Buffer
+    const frameBuffer = this.#partialFrame as Buffer
     if (this.#partialBytes < LENGTH_BYTES) return true
-    const totalBytes = this.#checkedTotalBytes(partial, 0)
-    if (this.#partialBytes < totalBytes) return this.#partialBytes < partial.length || this.#grow()
+    const totalBytes = this.#checkedTotalBytes(frameBuffer, 0)
+    if (this.#partialBytes < totalBytes) return this.#partialBytes < frameBuffer.length || this.#grow()
     // Detached first: the handler may close the connection, which releases the reader.
-    this.#partial = null
+    this.#partialFrame = null
     this.#partialBytes = 0
     this.#largestFrameBytes = Math.min(Math.max(this.#largestFrameBytes, totalBytes), TRUSTED_BYTES_MAX)
     try {
-      return this.#options.onFrame(partial.subarray(LENGTH_BYTES, totalBytes))
+      return this.#options.onFrame(frameBuffer.subarray(LENGTH_BYTES, totalBytes))
     } finally {
-      this.#options.pool.give(partial)
+      this.#options.pool.give(frameBuffer)
       this.#uncharge()
     }
   }
 
-  #checkedTotalBytes(buffer: Buffer, at: number): number {
-    const totalBytes = frameTotalBytes(buffer, at)
+  #checkedTotalBytes(buffer: Buffer, position: number): number {
+    const totalBytes = frameTotalBytes(buffer, position)
     checkFrameLength(totalBytes - LENGTH_BYTES, this.#options.frameBytesMax())
     return totalBytes
   }
 
   #grow(): boolean {
-    const partial = this.#partial as Buffer
-    const wantedBytes = Math.min(frameTotalBytes(partial), partial.length * 2)
-    this.#isStarved = !this.#charge(wantedBytes)
+    const frameBuffer = this.#partialFrame as Buffer
+    const targetBytes = Math.min(frameTotalBytes(frameBuffer), frameBuffer.length * 2)
+    this.#isStarved = !this.#charge(targetBytes)
     if (this.#isStarved) return false
-    const larger = this.#options.pool.take(wantedBytes)
-    partial.copy(larger, 0, 0, this.#partialBytes)
-    this.#options.pool.give(partial)
-    this.#partial = larger
+    const largerBuffer = this.#options.pool.take(targetBytes)
+    frameBuffer.copy(largerBuffer, 0, 0, this.#partialBytes)
+    this.#options.pool.give(frameBuffer)
+    this.#partialFrame = largerBuffer
     return true
   }
 
   #charge(bufferBytes: number): boolean {
-    const wantedBytes = Math.max(0, bufferBytes - UNTRUSTED_BYTES)
-    if (wantedBytes <= this.#chargedBytes) return true
-    if (!this.#options.budget.tryTake(wantedBytes - this.#chargedBytes, this.#chargedBytes)) return false
-    this.#chargedBytes = wantedBytes
+    const targetBytes = Math.max(0, bufferBytes - UNTRUSTED_BYTES)
+    if (targetBytes <= this.#chargedBytes) return true
+    if (!this.#options.budget.tryTake(targetBytes - this.#chargedBytes, this.#chargedBytes)) return false
+    this.#chargedBytes = targetBytes
     return true
   }
 
@@ -239,7 +239,7 @@ export class FrameReader {
   }
 }
 
-/** The size of the frame that begins at `at`, including its length field. */
-function frameTotalBytes(buffer: Buffer, at = 0): number {
-  return LENGTH_BYTES + buffer.readInt32BE(at)
+/** The size of the frame that begins at `position`, including its length field. */
+function frameTotalBytes(buffer: Buffer, position = 0): number {
+  return LENGTH_BYTES + buffer.readInt32BE(position)
 }

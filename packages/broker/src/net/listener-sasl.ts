@@ -26,9 +26,9 @@ export type Authenticate = (session: Session) => Authentication
 export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
   const { config, clock, image, probeOf } = options
   const layers = dynamicLayers(config, image)
-  const common = resolveListener(config, layers, listener)
+  const listenerSettings = resolveListener(config, layers, listener)
   const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
-  const mechanisms = common['sasl.enabled.mechanisms']
+  const mechanisms = listenerSettings['sasl.enabled.mechanisms']
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
   const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
   const verify = mechanisms.includes('OAUTHBEARER')
@@ -43,9 +43,9 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   const reauthMs = new Map(mechanisms.map(each => [each, settingsOf(each)['connections.max.reauth.ms']]))
   const rules: SaslConfig = {
     mechanisms,
-    frameBytesMax: common['sasl.server.max.receive.size'],
+    frameBytesMax: listenerSettings['sasl.server.max.receive.size'],
     reauthMs: mechanism => reauthMs.get(mechanism) ?? 0,
-    failureDelayMs: common['connection.failed.authentication.delay.ms'],
+    failureDelayMs: listenerSettings['connection.failed.authentication.delay.ms'],
     begin: mechanism => servers[mechanism]()
   }
   const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
@@ -60,11 +60,11 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     })
 }
 
-/** An entry without a mechanism prefix may belong to another mechanism. Throws a message for the operator. */
+/** The PLAIN users of a JAAS entry; empty for another mechanism's entry. Throws a message for the operator. */
 function listedUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
   const entry = parseJaas(jaas)
   if (jaas.trim() === '' || ('module' in entry && !entry.module.endsWith('.PlainLoginModule'))) return new Map()
-  const listed = usersOfJaas(jaas)
-  if ('problem' in listed) throw new Error(`listener ${listener}: sasl.jaas.config cannot be read: ${listed.problem}`)
-  return listed
+  const users = usersOfJaas(jaas)
+  if ('problem' in users) throw new Error(`listener ${listener}: sasl.jaas.config cannot be read: ${users.problem}`)
+  return users
 }

@@ -27,7 +27,7 @@ export class ListenerTls {
   readonly #listener: string
   readonly #host: { readonly disk: Disk; readonly clock: Clock }
   readonly #requiresMapping: boolean
-  /** Key derivation takes tens of milliseconds, and the files are read again every ten seconds. */
+  /** Caches parsed keystores: key derivation takes tens of milliseconds, and the files are reread every ten seconds. */
   readonly #stores = new Map<string, Keystore>()
 
   /** `requiresMapping`: the certificate is the client's only identity, so it has to match a mapping rule. */
@@ -67,10 +67,10 @@ export class ListenerTls {
       cipherSuites: settings['ssl.cipher.suites']
     }
     const rules = settings['ssl.principal.mapping.rules']
-    const mapped = principalMapper(rules)
-    const unmapped = this.#requiresMapping ? null : ANONYMOUS
+    const mapPrincipal = principalMapper(rules)
+    const fallbackPrincipal = this.#requiresMapping ? null : ANONYMOUS
     return {
-      options: { ...options, principalOf: ({ raw }) => mapped(subjectOf(raw)) ?? unmapped },
+      options: { ...options, principalOf: ({ raw }) => mapPrincipal(subjectOf(raw)) ?? fallbackPrincipal },
       fingerprint: JSON.stringify({ ...options, rules }),
       expiries: { server: firstExpiry(certificatesIn(material.cert, 'the keystore')), truststore: firstExpiry(anchors) }
     }
@@ -78,8 +78,8 @@ export class ListenerTls {
 
   #open(bytes: Buffer, password: string): Keystore {
     const key = `${createHash('sha256').update(bytes).digest('hex')} ${password}`
-    const cached = this.#stores.get(key)
-    if (cached !== undefined) return cached
+    const cachedStore = this.#stores.get(key)
+    if (cachedStore !== undefined) return cachedStore
     if (this.#stores.size >= CACHED_STORES_MAX) this.#stores.clear()
     const store = readKeystore(bytes, password)
     this.#stores.set(key, store)

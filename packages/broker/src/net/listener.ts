@@ -76,9 +76,9 @@ export class Listener {
   readonly #connections = new Set<Connection>()
   readonly #countByIp = new Map<string, number>()
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
-  #advertised: { readonly host: string; readonly port: number } = { host: '', port: 0 }
+  #advertisedAddress: { readonly host: string; readonly port: number } = { host: '', port: 0 }
   #advertisesLocalAddress = false
-  #sweep: Timer | null = null
+  #sweepTimer: Timer | null = null
   #onEmpty: (() => void) | null = null
   #acceptsHandoffs = false
   #onlyBrokerIds: ReadonlySet<number> | null = null
@@ -98,7 +98,7 @@ export class Listener {
   }
 
   get advertised(): { readonly host: string; readonly port: number } {
-    return this.#advertised
+    return this.#advertisedAddress
   }
 
   /** The number of requests whose responses have not been written to the socket. */
@@ -134,9 +134,9 @@ export class Listener {
     const { host, port, advertised } = this.#options
     if (port === null) {
       this.#acceptsHandoffs = true
-      this.#advertised = advertised ?? { host, port: 0 }
+      this.#advertisedAddress = advertised ?? { host, port: 0 }
       this.#scheduleSweep()
-      return Promise.resolve(this.#advertised)
+      return Promise.resolve(this.#advertisedAddress)
     }
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -144,12 +144,15 @@ export class Listener {
         this.#server.off('error', reject)
         // libuv retries accept errors such as EMFILE. Without an 'error' listener, they would crash the process.
         this.#server.on('error', () => this.#options.probe.rejected('descriptors'))
-        const bound = this.#server.address() as net.AddressInfo
-        const configured = this.#options.advertised ?? { host, port: 0 }
-        this.#advertised = { host: configured.host || hostname(), port: configured.port || bound.port }
-        this.#advertisesLocalAddress = configured.host === ''
+        const boundAddress = this.#server.address() as net.AddressInfo
+        const configuredAddress = this.#options.advertised ?? { host, port: 0 }
+        this.#advertisedAddress = {
+          host: configuredAddress.host || hostname(),
+          port: configuredAddress.port || boundAddress.port
+        }
+        this.#advertisesLocalAddress = configuredAddress.host === ''
         this.#scheduleSweep()
-        resolve({ host: bound.address, port: bound.port })
+        resolve({ host: boundAddress.address, port: boundAddress.port })
       })
     })
   }
@@ -162,9 +165,9 @@ export class Listener {
 
   /** Stops gracefully, sending pending responses. Resolves when all connections have closed, or after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#sweep?.cancel()
+    this.#sweepTimer?.cancel()
     this.#acceptsHandoffs = false
-    const closed = new Promise<void>(resolve => this.#server.close(() => resolve()))
+    const serverClosed = new Promise<void>(resolve => this.#server.close(() => resolve()))
     for (const connection of this.#connections) connection.finish()
     if (this.#connections.size > 0) {
       await new Promise<void>(resolve => {
@@ -176,7 +179,7 @@ export class Listener {
       })
     }
     for (const connection of this.#connections) connection.close('shutdown', 'broker is stopping')
-    await closed
+    await serverClosed
   }
 
   /** Closes all connections, even those with pending requests. Clients may reconnect. */
@@ -226,7 +229,9 @@ export class Listener {
       authentication: null,
       software: null,
       onEnded: null,
-      advertised: this.#advertisesLocalAddress ? localAddressOf(socket, this.#advertised) : this.#advertised
+      advertised: this.#advertisesLocalAddress
+        ? localAddressOf(socket, this.#advertisedAddress)
+        : this.#advertisedAddress
     }
     const { authenticate } = this.#options
     if (authenticate !== null) session.authentication = authenticate(session)
@@ -259,16 +264,16 @@ export class Listener {
   #onClosed(connection: Connection, end: ConnectionEnd): void {
     if (!this.#connections.delete(connection)) return
     const { host } = connection.session
-    const left = (this.#countByIp.get(host) ?? 1) - 1
-    if (left === 0) this.#countByIp.delete(host)
-    else this.#countByIp.set(host, left)
+    const remainingCount = (this.#countByIp.get(host) ?? 1) - 1
+    if (remainingCount === 0) this.#countByIp.delete(host)
+    else this.#countByIp.set(host, remainingCount)
     this.#options.probe.closed(end.reason)
     this.#options.log.closed(connection.session, end)
     if (this.#connections.size === 0) this.#onEmpty?.()
   }
 
   #scheduleSweep(): void {
-    this.#sweep = this.#options.clock.after(SWEEP_MS, () => {
+    this.#sweepTimer = this.#options.clock.after(SWEEP_MS, () => {
       this.#closeStalled()
       this.#scheduleSweep()
     })

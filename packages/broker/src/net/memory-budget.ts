@@ -7,7 +7,7 @@ import { assert } from '@streambus/base'
  */
 export class MemoryBudget {
   readonly #bytesMax: number
-  readonly #waiting: (() => void)[] = []
+  readonly #waiters: (() => void)[] = []
   #usedBytes = 0
 
   constructor(bytesMax: number) {
@@ -20,7 +20,7 @@ export class MemoryBudget {
   }
 
   get isContended(): boolean {
-    return this.#waiting.length > 0
+    return this.#waiters.length > 0
   }
 
   /**
@@ -43,12 +43,12 @@ export class MemoryBudget {
     assert(this.#usedBytes >= 0, 'no more is given back than was taken')
     if (bytes === 0) return
     // Every waiter retries once, and queues again if it is denied.
-    const waiting = this.#waiting.splice(0)
-    for (const retry of waiting) retry()
+    const waiters = this.#waiters.splice(0)
+    for (const retry of waiters) retry()
   }
 
   /** Calls `retry` once, after the next release of memory. */
   wait(retry: () => void): void {
-    this.#waiting.push(retry)
+    this.#waiters.push(retry)
   }
 }

@@ -9,11 +9,11 @@ import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './
 import type { ConnectionScheduler } from './turns.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
-const OUTPUT_BYTES_HIGH = 256 * 1024
+const BACKPRESSURE_BYTES = 256 * 1024
 /** The most that is buffered for a fast client: one read and one write are the cheapest way to send records. */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024
 /** A client counts as slow if writing a response or a chunk takes longer than this. */
-const SLOW_MS = 1_000
+const SLOW_WRITE_MS = 1_000
 
 /** The connection, as its outbox sees it. */
 export interface OutboxOwner {
@@ -91,14 +91,14 @@ class PendingResponse implements Exchange {
 export class Outbox implements Evictable {
   readonly owner: OutboxOwner
   readonly #options: OutboxOptions
-  readonly #pending: PendingResponse[] = []
+  readonly #responses: PendingResponse[] = []
   /** Bytes of responses that are ready but not yet written to the socket, including byte sources. */
   #readyBytes = 0
   /** The bytes that are charged to the response memory limit. */
   #heldBytes = 0
   /** The size of the last completed write, or 0 if it was slow. */
   #lastWriteBytes = 0
-  /** The size that this client has been seen to read quickly, rounded up: whole batches fall short of its limit. */
+  /** The largest write that the client read quickly. It is rounded up, because batches rarely fill a fetch limit. */
   #fastReadBytes = 0
   #isSlow = false
   /** The writer of the first pending response, while that is being streamed. */
@@ -114,34 +114,34 @@ export class Outbox implements Evictable {
 
   /** The number of requests whose responses have not been written to the socket. */
   get pendingCount(): number {
-    return this.#pending.length
+    return this.#responses.length
   }
 
   /** The number of responses that are ready and wait for an earlier one. */
   get queuedCount(): number {
     let count = 0
-    for (const { parts } of this.#pending) if (parts !== null) count++
+    for (const { parts } of this.#responses) if (parts !== null) count++
     return count
   }
 
   /** Whether a handler is still working on a request. */
   get isHandlingRequest(): boolean {
-    return this.queuedCount < this.#pending.length
+    return this.queuedCount < this.#responses.length
   }
 
   /** Whether the next request must wait for the response to the latest one. */
   get holdsBack(): boolean {
-    return this.#pending.at(-1)?.holdsBack ?? false
+    return this.#responses.at(-1)?.holdsBack ?? false
   }
 
   /** Whether the client must read responses before more requests are handled. */
   get isFull(): boolean {
-    return this.#readyBytes + this.#options.socket.writableLength > OUTPUT_BYTES_HIGH
+    return this.#readyBytes + this.#options.socket.writableLength > BACKPRESSURE_BYTES
   }
 
   /** How long unsent responses have kept deleted segment files open, since the first call that saw it; otherwise 0. */
   deletedFilesPinnedMs(nowMs: number): number {
-    const isPinning = this.#pending.some(response => response.isStreamed && response.parts?.some(isLastUser))
+    const isPinning = this.#responses.some(response => response.isStreamed && response.parts?.some(isLastUser))
     if (!isPinning) this.#pinnedSinceMs = -1
     else if (this.#pinnedSinceMs < 0) this.#pinnedSinceMs = nowMs
     return isPinning ? nowMs - this.#pinnedSinceMs : 0
@@ -164,7 +164,7 @@ export class Outbox implements Evictable {
       this.#fastReadBytes = 2 ** Math.ceil(Math.log2(this.#lastWriteBytes))
     }
     const response = new PendingResponse(this, arrivedMs)
-    this.#pending.push(response)
+    this.#responses.push(response)
     return response
   }
 
@@ -180,15 +180,15 @@ export class Outbox implements Evictable {
   flush(): void {
     if (this.#chunkWriter !== null || this.#isClosed) return
     let count = 0
-    while (this.#isBuffered(this.#pending[count])) count++
-    const next = this.#pending[count]
-    const streamed = next?.isStreamed === true ? next : null
-    if (count === 0 && streamed === null) return
+    while (this.#isBuffered(this.#responses[count])) count++
+    const nextResponse = this.#responses[count]
+    const streamedResponse = nextResponse?.isStreamed === true ? nextResponse : null
+    if (count === 0 && streamedResponse === null) return
     const { socket, clock, budget } = this.#options
     const flushedMs = clock.latestMs
     socket.cork()
-    if (count > 0) this.#writeBuffered(this.#pending.splice(0, count), flushedMs)
-    if (streamed !== null) this.#beginStream(streamed, flushedMs)
+    if (count > 0) this.#writeBuffered(this.#responses.splice(0, count), flushedMs)
+    if (streamedResponse !== null) this.#beginStream(streamedResponse, flushedMs)
     socket.uncork()
     if (socket.writableLength > 0) budget.markBlocked(this, flushedMs)
   }
@@ -199,7 +199,7 @@ export class Outbox implements Evictable {
     this.#options.budget.markUnblocked(this)
     this.#charge(-this.#heldBytes)
     // A response that is being written is released when its write completes, usually with an error.
-    for (const response of this.#pending.splice(this.#chunkWriter === null ? 0 : 1))
+    for (const response of this.#responses.splice(this.#chunkWriter === null ? 0 : 1))
       if (response.parts !== null) response.release()
     this.#chunkWriter?.close()
   }
@@ -221,13 +221,13 @@ export class Outbox implements Evictable {
     else this.#options.budget.release(-bytes)
   }
 
-  #writeBuffered(ready: readonly PendingResponse[], flushedMs: number): void {
+  #writeBuffered(responses: readonly PendingResponse[], flushedMs: number): void {
     // The last non-empty response gets the write callback.
-    const last = ready.findLastIndex(({ parts }) => parts?.length !== 0)
-    for (let i = 0; i < ready.length; i++) {
-      const response = ready[i] as PendingResponse
+    const lastIndex = responses.findLastIndex(({ parts }) => parts?.length !== 0)
+    for (let i = 0; i < responses.length; i++) {
+      const response = responses[i] as PendingResponse
       this.#readyBytes -= response.bytes
-      this.#write(response, i === last ? error => this.#onBatchWritten(ready, flushedMs, error) : null)
+      this.#write(response, i === lastIndex ? error => this.#onBatchWritten(responses, flushedMs, error) : null)
     }
   }
 
@@ -271,7 +271,7 @@ export class Outbox implements Evictable {
   #onWriteCompleted(tookMs: number): void {
     const { socket, budget, clock } = this.#options
     this.#lastWriteMs = clock.latestMs
-    if (tookMs > SLOW_MS) {
+    if (tookMs > SLOW_WRITE_MS) {
       this.#isSlow = true
       this.#fastReadBytes = 0
     }
@@ -299,7 +299,7 @@ export class Outbox implements Evictable {
 
   #endStream(response: PendingResponse, flushedMs: number, error: Error | null): void {
     this.#chunkWriter = null
-    this.#pending.shift()
+    this.#responses.shift()
     response.release()
     if (error !== null) this.owner.close('reset', error.message)
     if (this.#isClosed) return

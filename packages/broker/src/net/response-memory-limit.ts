@@ -19,7 +19,7 @@ export interface Evictable {
 export class ResponseMemoryLimit {
   readonly #bytesMax: number
   /** The connections with unsent data and the time of their last progress, oldest first. */
-  readonly #blocked = new Map<Evictable, number>()
+  readonly #blockedSinceMs = new Map<Evictable, number>()
   #usedBytes = 0
 
   constructor(bytesMax: number) {
@@ -45,16 +45,16 @@ export class ResponseMemoryLimit {
 
   /** Records that a write of `holder` began or completed at `nowMs` and left unsent data. Evicts if over the limit. */
   markBlocked(holder: Evictable, nowMs: number): void {
-    this.#blocked.delete(holder)
-    this.#blocked.set(holder, nowMs)
-    for (const [longest, sinceMs] of this.#blocked) {
+    this.#blockedSinceMs.delete(holder)
+    this.#blockedSinceMs.set(holder, nowMs)
+    for (const [connection, sinceMs] of this.#blockedSinceMs) {
       if (this.#usedBytes <= this.#bytesMax || nowMs - sinceMs < EVICTION_GRACE_MS) return
-      longest.evict()
+      connection.evict()
     }
   }
 
   /** Records that `holder` has sent everything or has closed. */
   markUnblocked(holder: Evictable): void {
-    this.#blocked.delete(holder)
+    this.#blockedSinceMs.delete(holder)
   }
 }

@@ -51,13 +51,13 @@ export class TlsAcceptor implements Acceptor {
     this.#options = options
   }
 
-  open(accepted: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
-    return this.#handshake(accepted, options => new TlsSocket(accepted, options, read), listener)
+  open(tcpSocket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
+    return this.#handshake(tcpSocket, options => new TlsSocket(tcpSocket, options, read), listener)
   }
 
   /** Like `open`, for callers that read the socket as a stream, such as an HTTP server. */
-  openStream(accepted: net.Socket, listener: HandshakeListener): net.Socket {
-    return this.#handshake(accepted, options => tlsStream(accepted, options), listener)
+  openStream(tcpSocket: net.Socket, listener: HandshakeListener): net.Socket {
+    return this.#handshake(tcpSocket, options => tlsStream(tcpSocket, options), listener)
   }
 
   #handshake<Socket extends tls.TLSSocket>(
@@ -164,13 +164,16 @@ function cipherOptions(
 
 /** TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 is ECDHE-RSA-AES256-GCM-SHA384. TLS 1.3 suites have one name only. */
 function openSslName(suite: string): string {
-  const [, exchange, cipher = ''] = /^(?:TLS|SSL)_(\w+)_WITH_(\w+)$/.exec(suite) ?? []
-  const bulk = cipher
+  const [, keyExchange, cipher = ''] = /^(?:TLS|SSL)_(\w+)_WITH_(\w+)$/.exec(suite) ?? []
+  const bulkCipher = cipher
     .replace(/^(AES|ARIA|CAMELLIA)_/, '$1')
     .replace('_CBC', '')
     .replace('CCM_8', 'CCM8')
     .replace('POLY1305_SHA256', 'POLY1305')
-  const name = exchange === undefined ? suite : (exchange === 'RSA' ? bulk : `${exchange}_${bulk}`).replaceAll('_', '-')
+  const name =
+    keyExchange === undefined
+      ? suite
+      : (keyExchange === 'RSA' ? bulkCipher : `${keyExchange}_${bulkCipher}`).replaceAll('_', '-')
   try {
     tls.createSecureContext({ ciphers: name })
   } catch {

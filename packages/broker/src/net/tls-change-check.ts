@@ -22,19 +22,19 @@ export interface TlsChangeOptions {
 export async function tlsChangeProblem(options: TlsChangeOptions, change: ConfigAlteration): Promise<string | null> {
   if (change.resource !== 'broker') return null
   const { config, image, configs } = options
-  const before = dynamicLayers(config, image)
+  const currentLayers = dynamicLayers(config, image)
   const layer = change.name === '' ? 'clusterDefault' : 'broker'
-  const changes = configChanges(configs, change, before[layer])
-  // The controller rejects it with the same reason.
+  const changes = configChanges(configs, change, currentLayers[layer])
+  // The controller rejects an invalid change with the same error, so it is not reported here.
   if ('errorCode' in changes) return null
-  const result = new Map(before[layer])
+  const result = new Map(currentLayers[layer])
   for (const [name, text] of changes) {
     if (text === null) result.delete(name)
     else result.set(name, text)
   }
   for (const listener of tlsListenersOf(config)) {
-    const settings = resolveListener(config, { ...before, [layer]: result }, listener)
-    if (JSON.stringify(settings) === JSON.stringify(resolveListener(config, before, listener))) continue
+    const settings = resolveListener(config, { ...currentLayers, [layer]: result }, listener)
+    if (JSON.stringify(settings) === JSON.stringify(resolveListener(config, currentLayers, listener))) continue
     const tls = await listenerTls(listener, options)
     try {
       tls.createAcceptor(tls.read(settings))

@@ -12,22 +12,23 @@ export interface HandshakeDetails {
   readonly nowMs: number
 }
 
-const REJECTED = "the client rejected this broker's certificate"
-const DISCONNECTED = "the client disconnected after receiving this broker's certificate, without sending a request"
+const REJECTED_MESSAGE = "the client rejected this broker's certificate"
+const DISCONNECTED_MESSAGE =
+  "the client disconnected after receiving this broker's certificate, without sending a request"
 
 /** The message for a client that rejects the certificate with a TLS alert. */
 function explainAlert(details: HandshakeDetails): string {
-  return `${REJECTED}: ${whyDistrusted(details)}`
+  return `${REJECTED_MESSAGE}: ${rejectionCause(details)}`
 }
 
 /** The message for a client that disconnects without an alert, as Node.js clients do. */
 export function explainSilentClose(details: HandshakeDetails): string {
-  return `${DISCONNECTED}: most likely ${whyDistrusted(details)}`
+  return `${DISCONNECTED_MESSAGE}: most likely ${rejectionCause(details)}`
 }
 
-function whyDistrusted({ certificate: pem, name, address, nowMs }: HandshakeDetails): string {
-  const lacksCa = 'it lacks the CA that signed it (ssl.ca.location, ssl.truststore.location)'
-  if (pem === undefined) return `${lacksCa}, or uses another host name, or the certificate has expired`
+function rejectionCause({ certificate: pem, name, address, nowMs }: HandshakeDetails): string {
+  const missingCaText = 'it lacks the CA that signed it (ssl.ca.location, ssl.truststore.location)'
+  if (pem === undefined) return `${missingCaText}, or uses another host name, or the certificate has expired`
   const certificate = new X509Certificate(pem)
   const endMs = Date.parse(certificate.validTo)
   if (nowMs > endMs) return `it expired on ${certificate.validTo}`
@@ -35,9 +36,9 @@ function whyDistrusted({ certificate: pem, name, address, nowMs }: HandshakeDeta
   if (name !== null && certificate.checkHost(name) === undefined) {
     return `it is for ${names}, and the client connects to ${name}`
   }
-  if (name !== null || certificate.checkIP(address) !== undefined) return lacksCa
+  if (name !== null || certificate.checkIP(address) !== undefined) return missingCaText
   // With NAT, the client may have used another address than the local one.
-  return `${lacksCa}, or connects to ${address}, while the certificate is for ${names}`
+  return `${missingCaText}, or connects to ${address}, while the certificate is for ${names}`
 }
 
 /** Explanations by OpenSSL error code. */
@@ -63,8 +64,8 @@ export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, 
   if (/ALERT_(UNKNOWN_CA|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|(BAD|UNSUPPORTED)_CERTIFICATE)/.test(code)) {
     return explainAlert(details)
   }
-  const known = PROBLEMS.find(([pattern]) => pattern.test(code))
-  if (known !== undefined) return known[1]
+  const match = PROBLEMS.find(([pattern]) => pattern.test(code))
+  if (match !== undefined) return match[1]
   if (code === 'ECONNRESET' || code === 'EPIPE') return 'the client disconnected during the TLS handshake'
   return `TLS failed: ${code || message}`
 }

@@ -44,11 +44,11 @@ const { _wrapHandle: wrapHandle } = tls.TLSSocket.prototype as unknown as { read
  * outgoing one, but gets the accepted socket's handle instead of a new one.
  */
 export class TlsSocket extends tls.TLSSocket {
-  constructor(accepted: net.Socket, tlsOptions: TlsSocketOptions, onread: ReadInto) {
+  constructor(tcpSocket: net.Socket, tlsOptions: TlsSocketOptions, onread: ReadInto) {
     const options = { ...nodeOptions(tlsOptions), allowHalfOpen: true, onread }
     super(
       undefined as unknown as net.Socket,
-      { ...options, acceptedHandle: takeHandle(accepted) } as tls.TLSSocketOptions
+      { ...options, acceptedHandle: takeHandle(tcpSocket) } as tls.TLSSocketOptions
     )
     const internals = this as unknown as Internals
     internals.connecting = false
@@ -63,9 +63,9 @@ export class TlsSocket extends tls.TLSSocket {
   }
 }
 
-/** Wraps `accepted` in a TLS stream. Bytes that were read from it and unshifted are part of the handshake. */
-export function tlsStream(accepted: net.Socket, tlsOptions: TlsSocketOptions): tls.TLSSocket {
-  const socket = new tls.TLSSocket(accepted, nodeOptions(tlsOptions))
+/** Wraps `tcpSocket` in a TLS stream. Bytes that were read from it and unshifted are part of the handshake. */
+export function tlsStream(tcpSocket: net.Socket, tlsOptions: TlsSocketOptions): tls.TLSSocket {
+  const socket = new tls.TLSSocket(tcpSocket, nodeOptions(tlsOptions))
   socket.once('secure', () => (socket as unknown as Internals)._releaseControl())
   return socket
 }

@@ -47,7 +47,7 @@ export class Transactions {
   readonly hold: CommitHold
   readonly #clock: Clock
   readonly #partitions: ReplicaManager
-  readonly #search: HangingSearch
+  readonly #hangingSearch: HangingSearch
 
   constructor(options: TransactionsOptions) {
     const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
@@ -96,13 +96,13 @@ export class Transactions {
     })
     const { producerIds, hold } = this
     this.coordinator = new TransactionCoordinator(this.runtime, { ...options, producerIds, hold })
-    this.#search = this.#searchWith(others, hostProbe.bug)
+    this.#hangingSearch = this.#createHangingSearch(others, hostProbe.bug)
     this.starts = transactionRouter(this.coordinator, others, id =>
       others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
     )
   }
 
-  #searchWith(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
+  #createHangingSearch(others: OtherBrokers, bug: (error: unknown) => void): HangingSearch {
     const shardCount = (): number => this.topic.partitionCount
     return new HangingSearch({
       clock: this.#clock,
@@ -123,11 +123,11 @@ export class Transactions {
 
   /** The partitions of these producers' open transactions, according to this coordinator. */
   #openPartitionsOf(producerIds: readonly number[]): OpenTransactionPartitions {
-    const requested = new Set(producerIds)
+    const requestedIds = new Set(producerIds)
     const places: string[] = []
     for (const transaction of this.all()) {
       const { producerId, state, partitions } = transaction
-      if (!requested.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
+      if (!requestedIds.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
       for (const [topic, indexes] of partitions)
         for (const index of indexes) places.push(producerPartitionKey(topic, index, producerId))
     }
@@ -164,7 +164,7 @@ export class Transactions {
   hanging(): readonly HangingTransaction[] {
     const { shards, loading, failed } = this.runtime.counts()
     if (loading > 0 || failed > 0) return []
-    return shards < this.topic.partitionCount ? this.#search.find() : this.#unknownToLocalCoordinator()
+    return shards < this.topic.partitionCount ? this.#hangingSearch.find() : this.#unknownToLocalCoordinator()
   }
 
   #unknownToLocalCoordinator(): readonly HangingTransaction[] {
@@ -175,15 +175,15 @@ export class Transactions {
   /** Expires state after a test has skipped time, and waits for the resulting markers. */
   async catchUp(): Promise<void> {
     await this.runtime.catchUp()
-    const ended = [...this.runtime.shards()].flatMap(shard =>
+    const completions = [...this.runtime.shards()].flatMap(shard =>
       [...shard.transactions()]
         .filter(isEnding)
         .map(({ transactionalId }) => new Promise<void>(resolve => shard.whenEnded(transactionalId, resolve)))
     )
-    await Promise.all(ended)
+    await Promise.all(completions)
   }
 
-  /** Call before a commit hold begins: a shard that loads later may have a commit with only some of its markers. */
+  /** The active shards. Call before a commit hold: a shard loaded later may have a commit with markers missing. */
   loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
     this.runtime.onLeadershipChange()
     return this.runtime.activePartitions().flatMap(partitionIndex => {
@@ -202,18 +202,18 @@ export class Transactions {
   async #finish(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
     const write = (): Promise<void> => this.markers.write(transaction, coordinatorEpoch)
     await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
-    // A later epoch, also on this broker, completes the transaction after its own markers.
+    // A coordinator with a later epoch, even on this broker, rewrites the markers and completes the transaction.
     const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
-    while (isCurrent() && !(await this.#isComplete(transaction))) await this.markers.pause()
+    while (isCurrent() && !(await this.#tryComplete(transaction))) await this.markers.pause()
   }
 
-  /** Null if this broker is not the id's coordinator in that epoch. */
+  /** The leadership of the id's transaction log partition. Null if this broker is not its leader in that epoch. */
   #leadershipOf(transactionalId: string, coordinatorEpoch: number): Leadership | null {
     const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, this.runtime.partitionOf(transactionalId))
     return typeof leader !== 'string' && leader.epoch === coordinatorEpoch ? leader : null
   }
 
-  async #isComplete(transaction: Transaction): Promise<boolean> {
+  async #tryComplete(transaction: Transaction): Promise<boolean> {
     try {
       await this.runtime.execute(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
       return true

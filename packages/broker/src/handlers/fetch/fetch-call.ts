@@ -22,8 +22,8 @@ import { readErrorOf } from './partition-reads.ts'
 import { type ConsumerFetch, type FetchServices, ResponseBuilder } from './response-builder.ts'
 
 const WAIT_MS_MAX = 300_000
-/** The ready bytes of a partition whose response must not wait. */
-const URGENT = Number.POSITIVE_INFINITY
+/** A byte count that satisfies any `minBytes`. A partition reports it to force an immediate response. */
+const RESPOND_NOW_BYTES = Number.POSITIVE_INFINITY
 
 type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
 
@@ -31,7 +31,7 @@ export class FetchCall implements ParkedFetch {
   readonly #services: FetchServices
   readonly #fetch: ConsumerFetch
   readonly #isolation: Isolation
-  /** The partitions that have records, while these are fewer than `minBytes`. */
+  /** The bytes available in each partition, tracked while their total is below `minBytes`. */
   #readyBytes: Map<FetchPartition, number> | null = null
   #missingBytes: number
   #timer: Timer | null = null
@@ -52,43 +52,43 @@ export class FetchCall implements ParkedFetch {
     lookUpReaders(partitions, this.#services, request, context)
     let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
     // A client that never waits would otherwise poll in a tight loop during each download.
-    if ((waitMs <= 0 || this.#isDue) && partitions.some(isRemote)) {
+    if ((waitMs <= 0 || this.#hasMinBytes) && partitions.some(isRemote)) {
       waitMs = this.#services.remoteWaitMs?.() ?? 0
       this.#missingBytes = 1
     }
     if (waitMs <= 0 || scope.isEmpty) return this.#respond()
-    for (const partition of partitions) if (!this.#isDue) this.#count(partition)
-    if (this.#isDue) return this.#respond()
+    for (const partition of partitions) if (!this.#hasMinBytes) this.#countReadyBytes(partition)
+    if (this.#hasMinBytes) return this.#respond()
     const { clock, parked } = this.#services
     parked.add(this.release)
     scope.park(this)
-    this.#timer = clock.after(waitMs, () => this.#finish(this.#isDue ? 'satisfied' : 'expired'))
+    this.#timer = clock.after(waitMs, () => this.#finish(this.#hasMinBytes ? 'satisfied' : 'expired'))
     return new Promise(resolve => {
       this.#resolve = resolve
     })
   }
 
-  /** One fsync or replica fetch often commits many partitions. The response waits for the rest of the turn. */
+  /** Defers the response to the end of the event loop turn: one fsync or replica fetch may commit many partitions. */
   changed(partition: FetchPartition): void {
-    if (this.#isDue) return
-    this.#count(partition)
-    if (this.#isDue) afterTurn(this.#services.clock, this.release)
+    if (this.#hasMinBytes) return
+    this.#countReadyBytes(partition)
+    if (this.#hasMinBytes) afterTurn(this.#services.clock, this.release)
   }
 
-  get #isDue(): boolean {
+  get #hasMinBytes(): boolean {
     return this.#missingBytes <= 0
   }
 
-  #count(partition: FetchPartition): void {
+  #countReadyBytes(partition: FetchPartition): void {
     const bytes = this.#bytesLoadedIn(partition)
     if (bytes === 0) return
     this.#missingBytes -= bytes - (this.#readyBytes?.get(partition) ?? 0)
-    if (this.#isDue) return
+    if (this.#hasMinBytes) return
     this.#readyBytes ??= new Map()
     this.#readyBytes.set(partition, bytes)
   }
 
-  /** A failing store is reported only when the wait ends, so that the client does not retry in a tight loop. */
+  /** A remote store failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
   #bytesLoadedIn(partition: FetchPartition): number {
     try {
       return this.#bytesReadyIn(partition)
@@ -100,26 +100,26 @@ export class FetchCall implements ParkedFetch {
   }
 
   #bytesReadyIn({ reader, request, preferredReadReplica }: FetchPartition): number {
-    if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return URGENT
+    if (typeof reader === 'string' || reader.endedBy !== null || preferredReadReplica >= 0) return RESPOND_NOW_BYTES
     const { replica } = reader
-    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return URGENT
+    if (isOutOfRange(replica, request) || divergence(replica, request) !== null) return RESPOND_NOW_BYTES
     const { fetchOffset } = request
     if (fetchOffset >= replica.readableEndOffset(this.#isolation)) return 0
     const range = remoteRange(replica, fetchOffset)
     if (range !== null) replica.tier.prepare(range)
     // A read covers one segment, and an older segment does not grow.
     if (this.#fetch.request.minBytes <= 1 || range !== null || fetchOffset < replica.log.activeSegment.baseOffset)
-      return URGENT
+      return RESPOND_NOW_BYTES
     return Math.min(this.#bytesFrom(replica, fetchOffset), Math.max(request.partitionMaxBytes, 0))
   }
 
-  /** An unreadable log counts as full, so that the read reports the error. */
+  /** The readable bytes from `offset` on. An unreadable log ends the wait, so that the read reports the error. */
   #bytesFrom(replica: Replica, offset: number): number {
     try {
       return replica.log.bytesBetween(offset, replica.readableEndOffset(this.#isolation))
     } catch (error) {
       readErrorOf(error, replica, this.#services)
-      return URGENT
+      return RESPOND_NOW_BYTES
     }
   }
 
@@ -147,7 +147,7 @@ function isRemote({ reader, request }: FetchPartition): boolean {
 
 /** Sets the reader and the preferred read replica of each partition. Adjacent partitions share a topic's ACL check. */
 function lookUpReaders(
-  fetched: readonly FetchPartition[],
+  fetchPartitions: readonly FetchPartition[],
   { partitions, nearest }: Services<'partitions' | 'nearest'>,
   request: FetchRequest,
   context: RequestContext
@@ -158,12 +158,12 @@ function lookUpReaders(
   let topic: FetchTopic | null = null
   let name = ''
   let topicError: ErrorName | null = null
-  for (const partition of fetched) {
+  for (const partition of fetchPartitions) {
     if (partition.topic !== topic) {
       topic = partition.topic
-      const found = isById ? partitions.nameOf(topic.topicId) : topic.topic
-      name = found ?? ''
-      if (found === undefined) topicError = 'UNKNOWN_TOPIC_ID'
+      const resolvedName = isById ? partitions.nameOf(topic.topicId) : topic.topic
+      name = resolvedName ?? ''
+      if (resolvedName === undefined) topicError = 'UNKNOWN_TOPIC_ID'
       else topicError = context.access.isAllowed('READ', 'TOPIC', name) ? null : 'TOPIC_AUTHORIZATION_FAILED'
     }
     const { partition: index, currentLeaderEpoch, fetchOffset } = partition.request

@@ -19,18 +19,18 @@ export type PartitionRequest = Pick<
 >
 
 export interface PartitionListener {
-  /** An offset of the partition has moved, or its reader has ended. */
+  /** Called when an offset of the partition has changed, or its reader has been closed. */
   changed(partition: FetchPartition): void
 }
 
-/** The reader before the lookup. */
-const UNRESOLVED = 'NOT_LEADER_OR_FOLLOWER'
+/** The placeholder for `reader` until the partition has been looked up. */
+const UNRESOLVED_READER = 'NOT_LEADER_OR_FOLLOWER'
 
 export class FetchPartition implements FetchWatcher {
   readonly topic: FetchTopic
   request: PartitionRequest
   /** The replica to read from, or the error if this broker has none. Replace it with `readFrom`. */
-  reader: ReplicaReader | ErrorName = UNRESOLVED
+  reader: ReplicaReader | ErrorName = UNRESOLVED_READER
   /** The broker that the consumer should fetch from instead, or −1 (KIP-392). */
   preferredReadReplica = -1
   #listener: PartitionListener | null = null
@@ -48,7 +48,7 @@ export class FetchPartition implements FetchWatcher {
 
   /** Releases the reader, so that a cached partition does not keep a closed log in memory. */
   detach(): void {
-    this.readFrom(UNRESOLVED)
+    this.readFrom(UNRESOLVED_READER)
   }
 
   /** Notifies `listener` of changes until `unwatch` is called or the reader is replaced. */
@@ -83,7 +83,7 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
   return isInGap ? null : { epoch, endOffset }
 }
 
-/** A lost first segment is in range while another replica may have it: a consumer that resets would skip records. */
+/** Offsets in a lost first segment stay in range while another replica may have them: a reset would skip records. */
 export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
   return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset
 }

@@ -5,22 +5,22 @@ import { FetchPartition, type PartitionListener } from './fetch-partition.ts'
 export type PartitionResponse = Input<FetchResponse>['responses'][number]['partitions'][number]
 
 export interface ParkedFetch extends PartitionListener {
-  /** Responds now. */
+  /** Ends the wait and sends the response. */
   release(): void
 }
 
 export interface FetchScope {
   /** 0 for a fetch without a session. */
   readonly sessionId: number
-  /** There is no partition to wait for. */
+  /** True if the fetch has no partitions to wait for. */
   readonly isEmpty: boolean
   /** The partitions to read, in the order in which they share the response's byte limit. */
   partitions(): readonly FetchPartition[]
   park(fetch: ParkedFetch): void
   unpark(): void
-  /** Called once for each partition that was read. False: the response omits it. */
+  /** Called once for each partition that was read. Returns whether the response must include the partition. */
   report(partition: FetchPartition, response: PartitionResponse): boolean
-  /** The response is complete. */
+  /** Called when the response is complete. */
   responded(): void
 }
 

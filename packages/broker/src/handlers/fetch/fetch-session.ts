@@ -23,7 +23,7 @@ export function nextEpoch(epoch: number): number {
 
 /** A partition of a session, with the offsets that the consumer last received. */
 class CachedPartition extends FetchPartition {
-  /** −1: the next response includes the partition. */
+  /** The last high watermark sent, or −1 to force the partition into the next response. */
   highWatermark = -1
   lastStableOffset = -1
   logStartOffset = -1
@@ -54,12 +54,12 @@ export class FetchSession implements FetchScope, PartitionListener {
   readonly #clock: Clock
   readonly #topics = new Map<string, CachedTopic>()
   /** The partitions that the next request reads, in read order. */
-  readonly #pending = new Set<FetchPartition>()
+  readonly #pendingPartitions = new Set<FetchPartition>()
   #accessVersion = -1
   #isolation: Isolation = 'uncommitted'
   #rackId = ''
   #replicaId = -1
-  #parked: ParkedFetch | null = null
+  #parkedFetch: ParkedFetch | null = null
   #requestsInFlight = 0
   #respondedMs: number
   #isClosed = false
@@ -83,10 +83,10 @@ export class FetchSession implements FetchScope, PartitionListener {
 
   /** Starts a request. As in Kafka, a partition that is both listed and forgotten is forgotten. */
   update(request: FetchRequest, context: RequestContext): void {
-    this.#parked?.release()
+    this.#parkedFetch?.release()
     this.#requestsInFlight++
     this.epoch = nextEpoch(this.epoch)
-    for (const topic of request.topics) for (const partition of topic.partitions) this.#set(topic, partition)
+    for (const topic of request.topics) for (const partition of topic.partitions) this.#setPartition(topic, partition)
     for (const topic of request.forgottenTopicsData) for (const index of topic.partitions) this.#forget(topic, index)
     if (this.#isSameConsumer(request, context)) return
     this.connectionId = context.session.connectionId
@@ -94,7 +94,8 @@ export class FetchSession implements FetchScope, PartitionListener {
     this.#isolation = isolationOf(request)
     this.#rackId = request.rackId
     this.#replicaId = replicaIdOf(request)
-    for (const { partitions } of this.#topics.values()) for (const each of partitions.values()) this.#pending.add(each)
+    for (const { partitions } of this.#topics.values())
+      for (const each of partitions.values()) this.#pendingPartitions.add(each)
   }
 
   /** The partitions that the session would have after `request`. */
@@ -118,28 +119,28 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 
   partitions(): readonly FetchPartition[] {
-    return [...this.#pending]
+    return [...this.#pendingPartitions]
   }
 
   park(fetch: ParkedFetch): void {
-    this.#parked = fetch
-    for (const partition of this.#pending) partition.watch(this)
+    this.#parkedFetch = fetch
+    for (const partition of this.#pendingPartitions) partition.watch(this)
   }
 
   unpark(): void {
-    this.#parked = null
+    this.#parkedFetch = null
   }
 
   changed(partition: FetchPartition): void {
-    this.#pending.add(partition)
-    this.#parked?.changed(partition)
-    // The next request looks it up again. Until then, an abandoned session must not slow down every commit.
+    this.#pendingPartitions.add(partition)
+    this.#parkedFetch?.changed(partition)
+    // Detach until the next request, so that an abandoned session does not slow down every commit.
     if (this.#requestsInFlight === 0) partition.detach()
   }
 
   report(partition: CachedPartition, response: PartitionResponse): boolean {
     // A time-sliced read can outlast the session, or the partition's membership in it.
-    if (this.#isClosed || !this.#pending.has(partition)) return true
+    if (this.#isClosed || !this.#pendingPartitions.has(partition)) return true
     partition.watch(this)
     const { highWatermark, lastStableOffset = -1, logStartOffset = -1 } = response
     if (needsAction(response)) {
@@ -149,19 +150,19 @@ export class FetchSession implements FetchScope, PartitionListener {
     const hasRecords = response.records?.length !== 0
     if (hasRecords) {
       // The partition moves behind the partitions that got no share of the byte limit (KAFKA-12330).
-      this.#pending.delete(partition)
-      this.#pending.add(partition)
+      this.#pendingPartitions.delete(partition)
+      this.#pendingPartitions.add(partition)
     } else if (partition.request.fetchOffset >= (this.#isolation === 'committed' ? lastStableOffset : highWatermark)) {
-      this.#pending.delete(partition)
+      this.#pendingPartitions.delete(partition)
     }
-    const hasMoved =
+    const offsetsChanged =
       highWatermark !== partition.highWatermark ||
       lastStableOffset !== partition.lastStableOffset ||
       logStartOffset !== partition.logStartOffset
     partition.highWatermark = highWatermark
     partition.lastStableOffset = lastStableOffset
     partition.logStartOffset = logStartOffset
-    return hasRecords || hasMoved
+    return hasRecords || offsetsChanged
   }
 
   responded(): void {
@@ -170,12 +171,12 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 
   close(): void {
-    this.#parked?.release()
+    this.#parkedFetch?.release()
     this.#isClosed = true
     for (const { partitions } of this.#topics.values()) for (const each of partitions.values()) each.unwatch()
   }
 
-  /** False: the lookup or the read of an idle partition may now have another result. ACLs can name a client's host. */
+  /** Whether the cached lookups and reads still apply. The connection matters because ACLs can name a host. */
   #isSameConsumer(request: FetchRequest, { session, access }: RequestContext): boolean {
     return (
       session.connectionId === this.connectionId &&
@@ -186,11 +187,11 @@ export class FetchSession implements FetchScope, PartitionListener {
     )
   }
 
-  #set(named: FetchTopic, request: PartitionRequest): void {
-    const key = this.#keyOf(named)
+  #setPartition(requestedTopic: FetchTopic, request: PartitionRequest): void {
+    const key = this.#keyOf(requestedTopic)
     let topic = this.#topics.get(key)
     if (topic === undefined) {
-      topic = { topic: named.topic, topicId: named.topicId, partitions: new Map() }
+      topic = { topic: requestedTopic.topic, topicId: requestedTopic.topicId, partitions: new Map() }
       this.#topics.set(key, topic)
     }
     let partition = topic.partitions.get(request.partition)
@@ -200,16 +201,16 @@ export class FetchSession implements FetchScope, PartitionListener {
       this.partitionCount++
     }
     partition.request = request
-    this.#pending.add(partition)
+    this.#pendingPartitions.add(partition)
   }
 
-  #forget(named: FetchTopic, index: number): void {
-    const key = this.#keyOf(named)
+  #forget(requestedTopic: FetchTopic, index: number): void {
+    const key = this.#keyOf(requestedTopic)
     const partitions = this.#topics.get(key)?.partitions
     const partition = partitions?.get(index)
     if (partitions === undefined || partition === undefined) return
     partition.unwatch()
-    this.#pending.delete(partition)
+    this.#pendingPartitions.delete(partition)
     partitions.delete(index)
     this.partitionCount--
     if (partitions.size === 0) this.#topics.delete(key)
@@ -220,7 +221,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 }
 
-/** Every response repeats such a partition until the consumer reacts, or the cause is gone. */
+/** Whether the consumer must handle an error, a truncation or a redirect. Responses repeat these while they apply. */
 function needsAction({ errorCode, divergingEpoch, preferredReadReplica }: PartitionResponse): boolean {
   return errorCode !== Errors.NONE.code || divergingEpoch !== undefined || preferredReadReplica !== undefined
 }

@@ -9,11 +9,11 @@ import { FetchSession, type TopicRequest } from './fetch-session.ts'
 export const CACHED_PARTITIONS_MAX = 50_000
 /** Some clients open a session with every request and never close one. */
 export const SESSIONS_PER_CONNECTION_MAX = 4
-/** As in Kafka, a session is safe from other consumers until it has been idle, or has existed, for this long. */
+/** As in Kafka, a session can be evicted for another consumer only if it has been idle, or has existed, this long. */
 export const EVICTABLE_MS = 120_000
 /** An idle session is removed after this time even if the cache is not full. */
 export const EXPIRY_MS = 600_000
-const SWEEP_MS = 60_000
+const EXPIRY_CHECK_MS = 60_000
 /** The longest topic name or rack id that is cached. No valid topic name is longer. */
 const NAME_LENGTH_MAX = 255
 const OPENING_EPOCH = 0
@@ -50,7 +50,7 @@ export class FetchSessions {
   readonly #partitionsMax: number
   readonly #sessions = new Map<number, FetchSession>()
   #partitionCount = 0
-  #sweep: Timer | null = null
+  #expiryTimer: Timer | null = null
   #isClosed = false
 
   constructor(options: FetchSessionsOptions) {
@@ -58,15 +58,15 @@ export class FetchSessions {
     this.#partitionsMax = options.partitionsMax ?? CACHED_PARTITIONS_MAX
   }
 
-  /** Applies `request` to its session, which the caller must then respond from. Null: serve it without a session. */
+  /** Applies `request` to its session and returns the session to respond from, or null for a sessionless fetch. */
   sessionFor(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
     if (isIncremental(request)) return this.#continue(request, context)
-    const previous = this.#find(request, context)
-    if (previous !== undefined) this.#remove(previous)
+    const previousSession = this.#find(request, context)
+    if (previousSession !== undefined) this.#remove(previousSession)
     return request.sessionEpoch === OPENING_EPOCH ? this.#open(request, context) : null
   }
 
-  /** All partitions that an incremental request fetches, without applying it. Null: it gets a session error. */
+  /** The partitions that an incremental request would fetch, or null on a session error. Changes no state. */
   topicsOf(request: FetchRequest, context: RequestContext): TopicRequest[] | null {
     const session = this.#check(request, context)
     return typeof session === 'string' ? null : session.topicsAfter(request)
@@ -115,23 +115,23 @@ export class FetchSessions {
     }
     const session = new FetchSession(this.#newId(), context, clock)
     this.#sessions.set(session.sessionId, session)
-    // A full request has nothing to forget.
+    // A full fetch request ignores forgotten topics.
     this.#update(session, { ...request, forgottenTopicsData: [] }, context)
-    this.#sweep ??= clock.after(SWEEP_MS, () => this.#expire())
+    this.#expiryTimer ??= clock.after(EXPIRY_CHECK_MS, () => this.#expire())
     return session
   }
 
   #update(session: FetchSession, request: FetchRequest, context: RequestContext): void {
-    const before = session.partitionCount
+    const previousCount = session.partitionCount
     session.update(request, context)
-    this.#partitionCount += session.partitionCount - before
+    this.#partitionCount += session.partitionCount - previousCount
     this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
   }
 
   #limitConnection(connectionId: number): void {
-    const own = this.#idlestFirst(session => session.connectionId === connectionId)
-    const excess = Math.max(0, own.length + 1 - SESSIONS_PER_CONNECTION_MAX)
-    for (const session of own.slice(0, excess)) this.#evict(session, 'connection_limit')
+    const connectionSessions = this.#idlestFirst(session => session.connectionId === connectionId)
+    const excessCount = Math.max(0, connectionSessions.length + 1 - SESSIONS_PER_CONNECTION_MAX)
+    for (const session of connectionSessions.slice(0, excessCount)) this.#evict(session, 'connection_limit')
   }
 
   /** Evicts idle sessions until the additional sessions and partitions fit. Returns whether they fit. */
@@ -146,21 +146,21 @@ export class FetchSessions {
     return fits()
   }
 
-  /** A session saves more the more partitions it has, so a new one may replace the smallest that makes room. */
+  /** Evicts the smallest session that frees enough capacity for a larger one, which gains more from caching. */
   #evictSmaller(partitionCount: number): boolean {
     const nowMs = this.#options.clock.monotonicMs()
     const neededCount = this.#partitionCount + partitionCount - this.#partitionsMax
-    let smallest: FetchSession | null = null
+    let smallestSession: FetchSession | null = null
     for (const session of this.#sessions.values()) {
       if (nowMs - session.createdMs < EVICTABLE_MS || session.partitionCount < neededCount) continue
-      if (session.partitionCount < (smallest?.partitionCount ?? partitionCount)) smallest = session
+      if (session.partitionCount < (smallestSession?.partitionCount ?? partitionCount)) smallestSession = session
     }
-    if (smallest !== null) this.#evict(smallest, 'cache_full')
-    return smallest !== null
+    if (smallestSession !== null) this.#evict(smallestSession, 'cache_full')
+    return smallestSession !== null
   }
 
   #expire(): void {
-    this.#sweep = this.#options.clock.after(SWEEP_MS, () => this.#expire())
+    this.#expiryTimer = this.#options.clock.after(EXPIRY_CHECK_MS, () => this.#expire())
     for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EXPIRY_MS)) {
       this.#evict(session, 'expired')
     }
@@ -168,9 +168,9 @@ export class FetchSessions {
 
   #idlestFirst(isIncluded: (session: FetchSession, nowMs: number) => boolean): FetchSession[] {
     const nowMs = this.#options.clock.monotonicMs()
-    const found: FetchSession[] = []
-    for (const session of this.#sessions.values()) if (isIncluded(session, nowMs)) found.push(session)
-    return found.sort((a, b) => b.idleMs(nowMs) - a.idleMs(nowMs))
+    const sessions: FetchSession[] = []
+    for (const session of this.#sessions.values()) if (isIncluded(session, nowMs)) sessions.push(session)
+    return sessions.sort((a, b) => b.idleMs(nowMs) - a.idleMs(nowMs))
   }
 
   #evict(session: FetchSession, reason: EvictionReason): void {
@@ -184,11 +184,11 @@ export class FetchSessions {
     this.#partitionCount -= session.partitionCount
     this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
     if (this.#sessions.size > 0) return
-    this.#sweep?.cancel()
-    this.#sweep = null
+    this.#expiryTimer?.cancel()
+    this.#expiryTimer = null
   }
 
-  /** Random, so that an id from before a restart does not name another consumer's session. */
+  /** Ids are random, so that an id from before a restart does not match another consumer's session. */
   #newId(): number {
     for (;;) {
       const id = this.#options.prng.u32() >>> 1

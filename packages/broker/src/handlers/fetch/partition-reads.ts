@@ -13,7 +13,7 @@ import type { PartitionResponse } from './fetch-scope.ts'
 
 /** Clients expect records of length 0, never null. */
 const NO_RECORDS = Buffer.alloc(0)
-const NONE_ABORTED: readonly never[] = []
+const NO_ABORTED_TRANSACTIONS: readonly never[] = []
 
 type PartitionReadServices = Services<'clock' | 'onStorageError'>
 
@@ -24,7 +24,7 @@ export interface ReadLimits {
   readonly bytesAtOnce: number
 }
 
-type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
+type MutablePartitionResponse = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export class PartitionReads {
   readonly #services: PartitionReadServices
@@ -53,16 +53,16 @@ export class PartitionReads {
     try {
       return this.#respond(reader, request, preferredReadReplica)
     } catch (error) {
-      // At the log end, an empty response would confirm the epoch that could not be checked.
+      // At the log end, return an error: an empty response would imply that the client's epoch was validated.
       if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
       return emptyResponse(request, Errors[readErrorOf(error, replica, this.#services)].code, replica)
     }
   }
 
-  #withoutRecords(request: PartitionRequest, replica: Replica): Draft {
+  #withoutRecords(request: PartitionRequest, replica: Replica): MutablePartitionResponse {
     const response = emptyResponse(request, Errors.NONE.code, replica)
-    // read_uncommitted gets null.
-    if (this.#limits.isolation === 'committed') response.abortedTransactions = NONE_ABORTED
+    // With read_uncommitted, `abortedTransactions` stays null.
+    if (this.#limits.isolation === 'committed') response.abortedTransactions = NO_ABORTED_TRANSACTIONS
     return response
   }
 
@@ -79,7 +79,7 @@ export class PartitionReads {
     return response
   }
 
-  #addRecords(response: Draft, reader: ReplicaReader, request: PartitionRequest): void {
+  #addRecords(response: MutablePartitionResponse, reader: ReplicaReader, request: PartitionRequest): void {
     const { isolation } = this.#limits
     const { replica } = reader
     const { fetchOffset, partitionMaxBytes } = request
@@ -87,19 +87,19 @@ export class PartitionReads {
     // The first batch of a response may exceed every limit (KIP-74).
     const minOneBatch = !this.hasRecords
     if (bytesMax === 0 && !minOneBatch) return
-    const remote = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
-    if (remote !== null) return this.#addRemote(response, remote, replica)
+    const remoteBatches = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
+    if (remoteBatches !== null) return this.#addRemote(response, remoteBatches, replica)
     const fromOffset = localOffset(replica, fetchOffset)
     const bytesAtOnce = Math.max(0, this.#limits.bytesAtOnce - this.#bytes)
     const result = reader.read({ fromOffset, bytesMax, minOneBatch, bytesAtOnce }, isolation)
     if (result.buffer === null) return
-    if (isolation === 'committed') response.abortedTransactions = abortedIn(result, fromOffset, replica)
+    if (isolation === 'committed') response.abortedTransactions = abortedTransactionsIn(result, fromOffset, replica)
     response.records = this.#recordsOf(result.late, result.buffer, replica)
     this.#results.push(result)
     this.#bytes += result.bytes
   }
 
-  #addRemote(response: Draft, { batches, aborted }: RemoteBatches, replica: Replica): void {
+  #addRemote(response: MutablePartitionResponse, { batches, aborted }: RemoteBatches, replica: Replica): void {
     if (batches.length === 0) return
     if (this.#limits.isolation === 'committed') response.abortedTransactions = aborted
     response.records = this.#recordsOf(null, batches, replica)
@@ -107,21 +107,21 @@ export class PartitionReads {
   }
 
   /** Counts the records as consumed. */
-  #recordsOf(late: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
+  #recordsOf(stream: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
     let ageMs = timestampMs < 0 ? -1 : this.#services.clock.wallMs() - timestampMs
-    if (late === null) {
+    if (stream === null) {
       probe.consumed(countRecords(buffer), buffer.length, ageMs)
       return buffer
     }
-    return new MeteredRecords(late, (records, bytes) => {
+    return new MeteredRecords(stream, (records, bytes) => {
       probe.consumed(records, bytes, ageMs)
       ageMs = -1
     })
   }
 }
 
-/** Reports a storage error, and rethrows what is not a read error. */
+/** Maps a read error to its error name, and reports storage errors. Rethrows any other error. */
 export function readErrorOf(error: unknown, replica: Replica, services: PartitionReadServices): ErrorName {
   if (error instanceof OffsetOutOfRange) return 'OFFSET_OUT_OF_RANGE'
   if (!isUnreadable(error)) throw error
@@ -129,7 +129,7 @@ export function readErrorOf(error: unknown, replica: Replica, services: Partitio
   return 'KAFKA_STORAGE_ERROR'
 }
 
-function abortedIn(
+function abortedTransactionsIn(
   result: ReadResult,
   fromOffset: number,
   { log }: Replica
@@ -142,7 +142,11 @@ function abortedIn(
   }
 }
 
-function emptyResponse({ partition }: PartitionRequest, errorCode: number, replica: Replica | null): Draft {
+function emptyResponse(
+  { partition }: PartitionRequest,
+  errorCode: number,
+  replica: Replica | null
+): MutablePartitionResponse {
   return {
     partitionIndex: partition,
     errorCode,

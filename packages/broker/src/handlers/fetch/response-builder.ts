@@ -11,7 +11,7 @@ import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-parti
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
 import { PartitionReads } from './partition-reads.ts'
 
-/** The work between two clock readings, in idle partitions. One with records or an error costs more. */
+/** The work budget between two clock readings. An idle partition costs 1, and any other costs BUSY_COST. */
 const STEP_COST = 512
 const BUSY_COST = 16
 const LEADER_HINT_SINCE = 16
@@ -41,7 +41,7 @@ export class ResponseBuilder {
   readonly #reads: PartitionReads
   readonly #topics = new Map<FetchTopic, TopicResponse>()
   /** Responses that report missing records: a newer leader may have them. */
-  readonly #unconfirmed: UnconfirmedResponse[] = []
+  readonly #unconfirmedResponses: UnconfirmedResponse[] = []
   #hasMovedLeaders = false
 
   constructor(services: FetchServices, fetch: ConsumerFetch) {
@@ -59,14 +59,16 @@ export class ResponseBuilder {
     const { clock } = this.#services
     const response = slicedResultOrSync(clock, this.#steps(), TURN_MS)
     // A time-sliced read may find missing records in a later slice.
-    if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmLeadership(response)
+    if (response instanceof Promise || this.#unconfirmedResponses.length > 0) return this.#confirmLeadership(response)
     return delayLeaderHint(response, clock)
   }
 
-  /** After OFFSET_OUT_OF_RANGE or a diverging epoch a consumer resets its position, and skips or repeats records. */
-  async #confirmLeadership(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
-    const response = await built
-    await confirmLeaders(this.#unconfirmed, NO_DIVERGENCE)
+  /** A stale leader's OFFSET_OUT_OF_RANGE or diverging epoch would make the consumer skip or repeat records. */
+  async #confirmLeadership(
+    pendingResponse: Input<FetchResponse> | Promise<Input<FetchResponse>>
+  ): Promise<Input<FetchResponse>> {
+    const response = await pendingResponse
+    await confirmLeaders(this.#unconfirmedResponses, NO_DIVERGENCE)
     return response
   }
 
@@ -88,30 +90,30 @@ export class ResponseBuilder {
 
   /** Returns the index at which the next step starts. */
   #step(partitions: readonly FetchPartition[], start: number): number {
-    let at = start
-    for (let cost = 0; cost < STEP_COST && at < partitions.length; at++) {
-      const partition = partitions[at] as FetchPartition
+    let index = start
+    for (let cost = 0; cost < STEP_COST && index < partitions.length; index++) {
+      const partition = partitions[index] as FetchPartition
       const response = this.#reads.read(partition)
       if (this.#fetch.scope.report(partition, response)) this.#add(partition, response)
       cost += response.errorCode === Errors.NONE.code && response.records?.length === 0 ? 1 : BUSY_COST
     }
-    return at
+    return index
   }
 
   #add(partition: FetchPartition, response: PartitionResponse): void {
     const { topic, reader } = partition
-    if (reportsMissing(response)) this.#verifyMissing(partition, response)
+    if (reportsMissingRecords(response)) this.#verifyMissingRecords(partition, response)
     this.#hasMovedLeaders ||= isNotLeaderError(response)
     if (typeof reader !== 'string') reader.replica.probe.fetchResponded(response.errorCode)
-    const present = this.#topics.get(topic)
-    if (present !== undefined) present.partitions.push(response)
+    const topicResponse = this.#topics.get(topic)
+    if (topicResponse !== undefined) topicResponse.partitions.push(response)
     else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })
   }
 
   /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
-  #verifyMissing({ reader, request }: FetchPartition, response: PartitionResponse): void {
+  #verifyMissingRecords({ reader, request }: FetchPartition, response: PartitionResponse): void {
     if (reader instanceof Leadership) {
-      if (reader.inSync !== null) this.#unconfirmed.push({ leader: reader, response })
+      if (reader.inSync !== null) this.#unconfirmedResponses.push({ leader: reader, response })
     } else if (typeof reader !== 'string' && request.fetchOffset >= deletedBelow(reader.replica)) {
       Object.assign(response, NO_DIVERGENCE, { errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code })
     }
@@ -125,11 +127,11 @@ export class ResponseBuilder {
   }
 }
 
-/** A follower's metadata can lag behind its log, and then lacks the remote segments below its local start. */
+/** The offset below which records are known to be deleted. A follower's list of remote segments may be stale. */
 function deletedBelow({ remote, settings, log }: Replica): number {
   return remote?.startOffset ?? (settings.tiering === null ? log.logStartOffset : 0)
 }
 
-function reportsMissing({ errorCode, divergingEpoch }: PartitionResponse): boolean {
+function reportsMissingRecords({ errorCode, divergingEpoch }: PartitionResponse): boolean {
   return errorCode === Errors.OFFSET_OUT_OF_RANGE.code || divergingEpoch !== undefined
 }

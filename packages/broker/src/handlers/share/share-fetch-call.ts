@@ -21,16 +21,16 @@ export class ShareFetchCall implements ShareFetchWaiter {
   readonly #services: ShareServices
   readonly #call: ShareRequest<ShareFetchRequest>
   /** The partitions that may still contribute records. */
-  readonly #open = new Map<SharePartition, SessionPartition>()
-  readonly #reloaded = new Set<SessionPartition>()
-  readonly #fetched: Promise<Fetched>[] = []
+  readonly #openPartitions = new Map<SharePartition, SessionPartition>()
+  readonly #reloadedPartitions = new Set<SessionPartition>()
+  readonly #results: Promise<Fetched>[] = []
   #recordsLeft: number
   #bytesLeft: number
   #hasRecords = false
-  /** The client must learn of an error at once. */
-  #isUrgent = false
+  /** True after an error that the client must receive immediately. */
+  #mustRespondNow = false
   #timer: Timer | null = null
-  #resolve: ((fetched: Promise<Fetched[]>) => void) | null = null
+  #resolve: ((results: Promise<Fetched[]>) => void) | null = null
 
   readonly #interrupt = (): void => this.#finish('satisfied')
 
@@ -47,12 +47,12 @@ export class ShareFetchCall implements ShareFetchWaiter {
     if (session.isClosed || request.maxRecords <= 0 || request.maxBytes <= 0) return Promise.resolve([])
     for (const partition of session.partitions()) this.#add(partition)
     const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
-    if (waitMs <= 0 || this.#isUrgent || this.#hasMinBytes()) this.#acquireAll()
-    if (waitMs <= 0 || this.#isUrgent || this.#hasRecords) return Promise.all(this.#fetched)
+    if (waitMs <= 0 || this.#mustRespondNow || this.#hasMinBytes()) this.#acquireAll()
+    if (waitMs <= 0 || this.#mustRespondNow || this.#hasRecords) return Promise.all(this.#results)
     const { clock, parked } = this.#services
     parked.add(this.#interrupt)
     session.interrupt = this.#interrupt
-    for (const queue of this.#open.keys()) queue.wait(this)
+    for (const queue of this.#openPartitions.keys()) queue.wait(this)
     this.#timer = clock.after(waitMs, () => {
       this.#acquireAll()
       this.#finish(this.#hasRecords ? 'satisfied' : 'expired')
@@ -63,24 +63,24 @@ export class ShareFetchCall implements ShareFetchWaiter {
   }
 
   wake(queue: SharePartition): void {
-    const partition = this.#open.get(queue)
+    const partition = this.#openPartitions.get(queue)
     if (partition === undefined) return
     if (queue.closedBy !== null) this.#reload(queue, partition, queue.closedBy)
     else if (this.#hasMinBytes()) this.#acquire(queue, partition)
-    if (!this.#isUrgent && !this.#hasRecords) return
+    if (!this.#mustRespondNow && !this.#hasRecords) return
     this.#acquireAll()
     this.#finish('satisfied')
   }
 
   #add(partition: SessionPartition): SharePartition | null {
     const { context, session } = this.#call
-    const denied = topicError(this.#services, partition.id.topicId, context)
-    const queue = denied === null ? session.open(partition) : denied.errorName
+    const denial = topicError(this.#services, partition.id.topicId, context)
+    const queue = denial === null ? session.open(partition) : denial.errorName
     if (typeof queue !== 'string') {
-      this.#open.set(queue, partition)
+      this.#openPartitions.set(queue, partition)
       return queue
     }
-    this.#isUrgent = true
+    this.#mustRespondNow = true
     this.#fail(partition, { errorName: queue, message: null })
     return null
   }
@@ -88,20 +88,21 @@ export class ShareFetchCall implements ShareFetchWaiter {
   /** A second failure is reported only when the wait ends, so that the client does not retry in a tight loop. */
   #reload(queue: SharePartition, partition: SessionPartition, error: ShareError): void {
     this.#drop(queue)
-    if (this.#reloaded.has(partition) && queue.leadership.endedBy === null) return this.#fail(partition, error)
-    this.#reloaded.add(partition)
+    if (this.#reloadedPartitions.has(partition) && queue.leadership.endedBy === null)
+      return this.#fail(partition, error)
+    this.#reloadedPartitions.add(partition)
     this.#add(partition)?.wait(this)
   }
 
   #hasMinBytes(): boolean {
-    let missing = this.#call.request.minBytes
-    if (missing <= 1) return true
-    for (const queue of this.#open.keys()) if (missing > 0) missing -= queue.bytesAvailable()
-    return missing <= 0
+    let missingBytes = this.#call.request.minBytes
+    if (missingBytes <= 1) return true
+    for (const queue of this.#openPartitions.keys()) if (missingBytes > 0) missingBytes -= queue.bytesAvailable()
+    return missingBytes <= 0
   }
 
   #acquireAll(): void {
-    for (const [queue, partition] of this.#open) this.#acquire(queue, partition)
+    for (const [queue, partition] of this.#openPartitions) this.#acquire(queue, partition)
   }
 
   #acquire(queue: SharePartition, partition: SessionPartition): void {
@@ -117,16 +118,16 @@ export class ShareFetchCall implements ShareFetchWaiter {
     this.#recordsLeft = result.isLastAttempt ? 0 : this.#recordsLeft - result.count
     this.#bytesLeft -= result.records.length
     session.moveToEnd(partition)
-    this.#fetched.push(queue.commit().then(error => ({ id, result: error ?? result })))
+    this.#results.push(queue.commit().then(error => ({ id, result: error ?? result })))
   }
 
   #fail({ id }: SessionPartition, error: ShareError): void {
-    this.#fetched.push(Promise.resolve({ id, result: error }))
+    this.#results.push(Promise.resolve({ id, result: error }))
   }
 
   #drop(queue: SharePartition): void {
     queue.stopWaiting(this)
-    this.#open.delete(queue)
+    this.#openPartitions.delete(queue)
   }
 
   #finish(result: WaitResult): void {
@@ -137,9 +138,9 @@ export class ShareFetchCall implements ShareFetchWaiter {
     this.#timer?.cancel()
     this.#services.parked.delete(this.#interrupt)
     session.interrupt = null
-    for (const queue of this.#open.keys()) this.#drop(queue)
+    for (const queue of this.#openPartitions.keys()) this.#drop(queue)
     context.waitResult = result
     context.unpark()
-    resolve(Promise.all(this.#fetched))
+    resolve(Promise.all(this.#results))
   }
 }

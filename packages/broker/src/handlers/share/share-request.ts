@@ -26,7 +26,7 @@ export interface ShareRequest<Request> {
 
 export interface Acknowledged {
   readonly id: SharePartitionId
-  /** Null: the acknowledgements are committed. */
+  /** Null if the acknowledgements were committed. */
   readonly error: ShareError | null
 }
 
@@ -73,7 +73,7 @@ async function acknowledgePartition(
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
   const rejection = queue.acknowledge(session.holder, batches)
-  // A rejection also waits for the commit, because a replaced leader knows nothing of its successor's locks.
+  // A rejection also waits for the commit, because a stale leader does not know the new leader's locks.
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 

@@ -15,9 +15,9 @@ export interface SessionPartition {
 
 export class ShareSession {
   readonly groupId: string
-  /** Identifies the member's locks, also in its later sessions. */
+  /** A hash of the member id. It identifies the member's acquisition locks across sessions. */
   readonly holder: number
-  /** The session ends with the connection of its latest request. */
+  /** The connection of the latest request. The session closes with this connection. */
   connection: Session
   /** The epoch that the next request must have. */
   epoch = 1

@@ -10,9 +10,9 @@ import { ShareSession } from './share-session.ts'
 export const OPEN_EPOCH = 0
 export const CLOSE_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
-/** The limit for one session or request, because a request visits all its partitions in one event loop turn. */
+/** Maximum partitions per session or request, because a request processes all of them in one event loop turn. */
 const SESSION_PARTITIONS_MAX = 10_000
-/** The limit for all sessions together. */
+/** Maximum partitions in all sessions together. */
 const PARTITIONS_MAX = 500_000
 
 type SessionRequest = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch' | 'topics'>
@@ -38,7 +38,7 @@ export class ShareSessions {
     this.#partitionCount += session.size - size
     if (session.size <= SESSION_PARTITIONS_MAX && this.#partitionCount <= PARTITIONS_MAX) return session
     this.#remove(memberKey(request))
-    return limitReached(
+    return sessionLimitError(
       `a share session may have ${SESSION_PARTITIONS_MAX} partitions, and all together ${PARTITIONS_MAX}`
     )
   }
@@ -48,18 +48,18 @@ export class ShareSessions {
     const { shareSessionEpoch: epoch } = request
     const error = validateRequest(request, context)
     if (error !== null) return error
-    if (epoch === OPEN_EPOCH) return wrongEpoch('only a ShareFetch request opens a share session')
+    if (epoch === OPEN_EPOCH) return invalidEpochError('only a ShareFetch request opens a share session')
     const session = this.#sessions.get(memberKey(request))
     if (session === undefined) return { errorName: 'SHARE_SESSION_NOT_FOUND', message: 'open a new one with epoch 0' }
     if (epoch === CLOSE_EPOCH) this.#remove(memberKey(request))
-    else if (epoch !== session.epoch) return wrongEpoch(`the epoch is ${epoch}, but must be ${session.epoch}`)
+    else if (epoch !== session.epoch) return invalidEpochError(`the epoch is ${epoch}, but must be ${session.epoch}`)
     session.epoch = epoch === EPOCH_MAX ? 1 : epoch + 1
     session.interrupt?.()
     this.#bind(session, context.session)
     return session
   }
 
-  /** The member keeps the locks of a session that this one replaces. */
+  /** Opens a session. If it replaces an earlier session, the member keeps its acquisition locks. */
   #open(request: ShareFetchRequest, context: RequestContext): ShareSession | ShareError {
     const error = validateRequest(request, context)
     if (error !== null) return error
@@ -68,7 +68,7 @@ export class ShareSessions {
     }
     this.#remove(memberKey(request))
     if (this.#sessions.size >= this.#sessionsMax()) {
-      return limitReached(`this broker has ${this.#sessions.size} share sessions (group.share.max.share.sessions)`)
+      return sessionLimitError(`this broker has ${this.#sessions.size} share sessions (group.share.max.share.sessions)`)
     }
     const member = { groupId: request.groupId as string, memberId: request.memberId as string }
     const session = new ShareSession(this.#shares, member, context.session)
@@ -80,10 +80,10 @@ export class ShareSessions {
   #bind(session: ShareSession, connection: Session): void {
     session.connection = connection
     connection.onEnded ??= () => {
-      for (const [key, each] of this.#sessions) {
-        if (each.connection !== connection) continue
+      for (const [key, openSession] of this.#sessions) {
+        if (openSession.connection !== connection) continue
         this.#remove(key)
-        each.releaseLocks(true)
+        openSession.releaseLocks(true)
       }
     }
   }
@@ -111,10 +111,10 @@ function validateRequest({ groupId, memberId, topics }: SessionRequest, { access
   return invalidRequest(`the member id must have 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
 }
 
-function wrongEpoch(message: string): ShareError {
+function invalidEpochError(message: string): ShareError {
   return { errorName: 'INVALID_SHARE_SESSION_EPOCH', message }
 }
 
-function limitReached(message: string): ShareError {
+function sessionLimitError(message: string): ShareError {
   return { errorName: 'SHARE_SESSION_LIMIT_REACHED', message }
 }

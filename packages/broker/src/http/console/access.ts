@@ -18,7 +18,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { QuotaEntity } from '../../security/quota/quota-table.ts'
 
 const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(word => word !== 'ALL')
-const TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
+const RESOURCE_TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
 
 type Image = Pick<MetadataImage, 'acls' | 'scramUsers' | 'quotas'>
 
@@ -44,7 +44,7 @@ export function consoleAccess(
     },
     decide(request) {
       const operation = OPERATIONS.find(word => lower(word) === request.operation)
-      const type = TYPES.find(word => lower(word) === request.type)
+      const type = RESOURCE_TYPES.find(word => lower(word) === request.type)
       if (authorizer === null || operation === undefined || type === undefined) return null
       const principal = principalOf(request.principal)
       const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : request.name }

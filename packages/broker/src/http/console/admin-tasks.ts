@@ -20,7 +20,7 @@ import { clientText, type Log } from '../../observability/logs/log.ts'
 import type { MountedApi, MountedRequest } from '../mounted.ts'
 
 const CLIENT_ID = 'streambus-console'
-/** The audit log gets the other changes from the request pipeline, as `change` events. */
+/** The changes that are audited here. The request pipeline audits all other changes, as `change` events. */
 const SCHEMA_CHANGES: readonly AdminChange['kind'][] = ['register-schema', 'set-compatibility', 'delete-schema']
 
 /** The parts of the running broker that the planners use. */
@@ -48,24 +48,24 @@ export async function handleConsoleAdmin(
   options: ConsoleAdminOptions,
   request: MountedRequest
 ): Promise<ConsoleResponse> {
-  const running = options.running()
-  if (running === null) return handleAdminRequest(request, null)
+  const broker = options.running()
+  if (broker === null) return handleAdminRequest(request, null)
   const { principal, client: host, access } = request
   const settings = options.settings()
-  const connection = running.connector.connect({ principal, host, listener: 'ADMIN' }, CLIENT_ID)
+  const connection = broker.connector.connect({ principal, host, listener: 'ADMIN' }, CLIENT_ID)
   const tasks = adminTasks({
-    image: running.controller.image,
-    topicRules: topicRulesOf(running),
+    image: broker.controller.image,
+    topicRules: topicRulesOf(broker),
     settings,
     superUsers: superUsersOf(settings['super.users']),
     principal,
     sender: inProcessSender({ send: (api, body) => connection.send(api, body).catch(rethrow) }),
     access: connection.access,
-    registry: inProcessRegistry(async sent => options.schemas.mounted.handle({ ...request, ...sent })),
+    registry: inProcessRegistry(async overrides => options.schemas.mounted.handle({ ...request, ...overrides })),
     isAllowedOverHttp: (operation, type, name) => access?.isAllowed(operation, type, name) ?? true,
-    replicaSizes: (brokerId, partitions) => running.replicaSizes.of(brokerId, partitions),
+    replicaSizes: (brokerId, partitions) => broker.replicaSizes.of(brokerId, partitions),
     bootstrap: options.kafkaAddress(),
-    catchUp: () => running.peers.isUpToDate(),
+    catchUp: () => broker.peers.isUpToDate(),
     onApplied({ kind }, message) {
       const fields = { ...request.caller, change: kind, result: clientText(message) }
       options.log.named('admin.console').info('change applied in the console', { event: 'console_change', ...fields })
@@ -75,16 +75,16 @@ export async function handleConsoleAdmin(
   return handleAdminRequest(request, tasks)
 }
 
-function topicRulesOf(running: AdminParts): TopicRules {
-  const minInSyncOf = (topic: TopicImage): number | null => running.settingsOf(topic).minInsyncReplicas
+function topicRulesOf(broker: AdminParts): TopicRules {
+  const minInSyncOf = (topic: TopicImage): number | null => broker.settingsOf(topic).minInsyncReplicas
   return {
     isInternal: name => INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC,
     overridesOf: (topic: TopicImage) => explicitConfigs(topic),
-    effectiveConfigs: (overrides, topic?: TopicImage) => running.configs.describeTopic(overrides, topic),
+    effectiveConfigs: (overrides, topic?: TopicImage) => broker.configs.describeTopic(overrides, topic),
     minInSyncOf,
     canCancelReassignment(topic: TopicImage, partition: PartitionImage) {
       const electorate = {
-        isAvailable: (id: number) => isAvailable(running.controller.image, id),
+        isAvailable: (id: number) => isAvailable(broker.controller.image, id),
         minInSync: minInSyncOf(topic)
       }
       return typeof cancelReassignment(partition, electorate) !== 'string'

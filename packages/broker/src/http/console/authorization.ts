@@ -13,17 +13,17 @@ import { consoleQueues } from './queues.ts'
 type DenialCheck = (operation: Operation, type: ResourceType, name: string) => string | null
 type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
 
-const CONTEXT = /^:\.[^:]*:/
+const CONTEXT_PREFIX = /^:\.[^:]*:/
 
-interface Contents {
+interface StoredResources {
   readonly type: ResourceType
-  /** The operations on `type` that reading or writing the topic's records amounts to. */
+  /** The operations on `type` that are equivalent to reading or writing the topic's records. */
   readonly READ: readonly Operation[]
   readonly WRITE: readonly Operation[]
 }
 
-/** The topics that store other resources. Produce rejects writes to those of the coordinators. */
-const CONTENTS: ReadonlyMap<string, Contents> = new Map([
+/** The internal topics that store other resources. WRITE is empty for topics that Produce always rejects. */
+const RESOURCES_BY_TOPIC: ReadonlyMap<string, StoredResources> = new Map([
   [SCHEMAS_TOPIC, { type: 'SUBJECT', READ: ['READ', 'DESCRIBE'], WRITE: ['WRITE', 'DELETE', 'ALTER_CONFIGS'] }],
   [OFFSETS_TOPIC, { type: 'GROUP', READ: ['DESCRIBE'], WRITE: [] }],
   [TRANSACTIONS_TOPIC, { type: 'TRANSACTIONAL_ID', READ: ['DESCRIBE'], WRITE: [] }]
@@ -60,43 +60,43 @@ export function restrictedSources(
       access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
         ? null
         : 'The ACLs do not allow you to describe-configs on the cluster, which is required to see quotas.',
-    topicSettings: (own, topic) =>
-      access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic) ? sources.topicSettings(own, topic) : [],
+    topicSettings: (overrides, topic) =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic) ? sources.topicSettings(overrides, topic) : [],
     async catalogue() {
       const catalogue = await sources.catalogue()
       return catalogue && restrictedCatalogue(catalogue, access)
     },
     async commitOffsets(groupId, offsets) {
       const denials = offsets.map(({ topic }) => denial('READ', 'GROUP', groupId) ?? denial('READ', 'TOPIC', topic))
-      const allowed = offsets.filter((_, at) => denials[at] === null)
-      const results = (allowed.length === 0 ? [] : await sources.commitOffsets(groupId, allowed)).values()
+      const allowedOffsets = offsets.filter((_, index) => denials[index] === null)
+      const results = (allowedOffsets.length === 0 ? [] : await sources.commitOffsets(groupId, allowedOffsets)).values()
       return denials.map(each => each ?? results.next().value ?? null)
     },
     async abortTransaction(target) {
-      const denied =
+      const denialMessage =
         target.kind === 'known'
           ? denial('WRITE', 'TRANSACTIONAL_ID', target.id)
           : (denial('ALTER', 'CLUSTER', CLUSTER_NAME) ?? denial('WRITE', 'TOPIC', target.topic))
-      return denied ?? sources.abortTransaction(target)
+      return denialMessage ?? sources.abortTransaction(target)
     }
   }
 }
 
-/** Where a role stands in for an ALLOW on an internal topic, it must not bypass a DENY on what the topic stores. */
+/** Denies access to an internal topic if a DENY ACL covers a resource stored in it, even if the role allows access. */
 function contentsDenial(
   { settings, running }: RestrictionOptions,
   access: HttpAccess,
   operation: 'READ' | 'WRITE',
   topic: string
 ): string | null {
-  const contents = CONTENTS.get(topic)
+  const contents = RESOURCES_BY_TOPIC.get(topic)
   if (contents === undefined || settings()['admin.acl.required']) return null
   const { type } = contents
   for (const { rule } of running()?.controller.image.acls.ofType(type) ?? []) {
     if (rule.permission !== 'DENY') continue
-    const denied = contents[operation].find(each => !access.wouldAllow(each, type, rule.resourceName))
-    if (denied !== undefined && !access.isAllowed(denied, type, rule.resourceName))
-      return `The ACLs do not allow you to ${lower(denied)} every ${lower(type)} that topic ${topic} stores.`
+    const deniedOperation = contents[operation].find(each => !access.wouldAllow(each, type, rule.resourceName))
+    if (deniedOperation !== undefined && !access.isAllowed(deniedOperation, type, rule.resourceName))
+      return `The ACLs do not allow you to ${lower(deniedOperation)} every ${lower(type)} that topic ${topic} stores.`
   }
   return null
 }
@@ -105,17 +105,19 @@ function contentsDenial(
 async function restrictedDecoder(sources: ConsoleSources, access: HttpAccess): ReturnType<ConsoleSources['schemas']> {
   const decoder = await sources.schemas()
   const { literals, prefixes } = access.registryRights()
-  const readsAll = [...literals, ...prefixes].every(([, operations]) => operations.includes('READ'))
-  if (decoder === null || decoder.problem !== undefined || readsAll) return decoder
+  const mayReadAll = [...literals, ...prefixes].every(([, operations]) => operations.includes('READ'))
+  if (decoder === null || decoder.problem !== undefined || mayReadAll) return decoder
   const catalogue = await sources.catalogue()
   // Each context has its own ids, and the decoder uses those of the default context.
-  const subjects = [...(catalogue?.subjects ?? [])].filter(name => !CONTEXT.test(name) && mayReadSubject(access, name))
+  const subjects = [...(catalogue?.subjects ?? [])].filter(
+    name => !CONTEXT_PREFIX.test(name) && mayReadSubject(access, name)
+  )
   const ids = new Set(subjects.flatMap(subject => catalogue?.versions(subject) ?? []).map(({ id }) => id))
   return { jsonOf: (id, bytes) => (ids.has(id) ? decoder.jsonOf(id, bytes) : null) }
 }
 
 function mayReadSubject(access: HttpAccess, subject: string): boolean {
-  return access.wouldAllow('READ', 'SUBJECT', subject.replace(CONTEXT, ''))
+  return access.wouldAllow('READ', 'SUBJECT', subject.replace(CONTEXT_PREFIX, ''))
 }
 
 function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogue {

@@ -11,8 +11,12 @@ import type { HttpAccess } from '../../security/acl/http-access.ts'
 
 export const NOT_RUNNING = 'The broker is starting or shutting down: try again.'
 
-const HAS_MEMBERS: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH'])
-const STOP_CONSUMERS = 'The group has active members: stop the consumers of the group first.'
+const ACTIVE_GROUP_ERRORS: ReadonlySet<string> = new Set([
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'STALE_MEMBER_EPOCH'
+])
+const STOP_CONSUMERS_MESSAGE = 'The group has active members: stop the consumers of the group first.'
 
 export interface CoordinatorParts {
   readonly coordinators: Pick<Coordinators, 'groups' | 'transactions'>
@@ -28,8 +32,8 @@ export interface Routed<T> {
 type NewOffsets = Parameters<ConsoleSources['commitOffsets']>[1]
 type GroupOffsets = Awaited<ReturnType<NonNullable<ConsoleSources['committedOffsets']>>>
 
-/** Sends a request to the broker that `locate` returns, across a failover. */
-async function onBroker<T>(
+/** Sends a request to the broker that `locate` returns, and retries after a failover. */
+async function sendToBroker<T>(
   { router, broker }: CoordinatorParts['data'],
   locate: () => Outcome<number>,
   send: (call: PeerCall) => Promise<T>
@@ -55,14 +59,14 @@ export function coordinatorOf(topic: Coordinators['groups']['topic'], key: strin
 
 /** As on the Kafka port, groups and topics that the caller may not describe look absent. */
 export async function committedOffsets(
-  running: CoordinatorParts | null,
+  broker: CoordinatorParts | null,
   groupId: string,
   access: HttpAccess | undefined
 ): Promise<GroupOffsets> {
-  if (running === null) return NOT_RUNNING
-  const { topic } = running.coordinators.groups
+  if (broker === null) return NOT_RUNNING
+  const { topic } = broker.coordinators.groups
   if (topic.partitionCount === 0 || access?.wouldAllow('DESCRIBE', 'GROUP', groupId) === false) return null
-  const { outcome } = await onBroker(running.data, coordinatorOf(topic, groupId), call =>
+  const { outcome } = await sendToBroker(broker.data, coordinatorOf(topic, groupId), call =>
     call('committedOffsets', [groupId])
   )
   if (outcome instanceof DataAccessError) return `The group's coordinator is unavailable: ${outcome.message}.`
@@ -71,57 +75,64 @@ export async function committedOffsets(
 
 /** Resolves with an error message, or null, for each offset. */
 export async function commitOffsets(
-  running: CoordinatorParts | null,
+  broker: CoordinatorParts | null,
   groupId: string,
   offsets: NewOffsets
 ): Promise<readonly (string | null)[]> {
-  if (running === null) return offsets.map(() => NOT_RUNNING)
-  const locate = coordinatorOf(running.coordinators.groups.topic, groupId)
-  const { outcome, wasUncertain } = await onBroker(running.data, locate, call =>
+  if (broker === null) return offsets.map(() => NOT_RUNNING)
+  const locate = coordinatorOf(broker.coordinators.groups.topic, groupId)
+  const { outcome, wasUncertain } = await sendToBroker(broker.data, locate, call =>
     call('resetOffsets', [groupId, offsets])
   )
   if (!(outcome instanceof DataAccessError))
-    return offsets.map((reset, at) => problemOf(reset, outcome[at] as Result, wasUncertain))
-  if (HAS_MEMBERS.has(outcome.errorName)) return offsets.map(() => STOP_CONSUMERS)
+    return offsets.map((reset, index) => problemOf(reset, outcome[index] as ResetResult, wasUncertain))
+  if (ACTIVE_GROUP_ERRORS.has(outcome.errorName)) return offsets.map(() => STOP_CONSUMERS_MESSAGE)
   const result = wasUncertain ? 'The reset is not confirmed and may have taken effect' : 'The offset was not reset'
   return offsets.map(() => `${result}: ${outcome.message}.`)
 }
 
-type Result = RpcResponse<'resetOffsets'>[number]
+type ResetResult = RpcResponse<'resetOffsets'>[number]
 
-function problemOf({ from, offset }: NewOffsets[number], { previous, error }: Result, isRetry: boolean): string | null {
+function problemOf(
+  { from, offset }: NewOffsets[number],
+  { previous, error }: ResetResult,
+  isRetry: boolean
+): string | null {
   if (previous === null) return 'The group no longer has an offset for this partition.'
   if (previous !== from)
     return isRetry && previous === offset ? null : `The committed offset is now ${previous}: preview the reset again.`
   if (error === 'NONE') return null
-  return HAS_MEMBERS.has(error) ? STOP_CONSUMERS : `The coordinator rejected the offset (${error}).`
+  return ACTIVE_GROUP_ERRORS.has(error) ? STOP_CONSUMERS_MESSAGE : `The coordinator rejected the offset (${error}).`
 }
 
-const ENDED = 'The transaction has already ended.'
+const ALREADY_ENDED_MESSAGE = 'The transaction has already ended.'
 
-type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
+type BrokerParts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
 
 /** Resolves with an error message, or with null once the abort is decided. */
-export async function abortTransaction(running: Parts | null, target: AbortTarget): Promise<string | null> {
-  if (running === null) return NOT_RUNNING
-  if (target.kind === 'known' && running.coordinators.transactions.topic.partitionCount === 0) return ENDED
-  const { outcome, wasUncertain } = await sendAbort(running, target)
+export async function abortTransaction(broker: BrokerParts | null, target: AbortTarget): Promise<string | null> {
+  if (broker === null) return NOT_RUNNING
+  if (target.kind === 'known' && broker.coordinators.transactions.topic.partitionCount === 0)
+    return ALREADY_ENDED_MESSAGE
+  const { outcome, wasUncertain } = await sendAbort(broker, target)
   if (outcome === true) return null
   if (outcome instanceof DataAccessError) {
     const result = wasUncertain ? 'The abort is not confirmed and may have taken effect' : 'The abort failed'
     return `${result}: ${outcome.message}.`
   }
-  return wasUncertain ? 'The transaction ended during a failover, either by this abort or by its producer.' : ENDED
+  return wasUncertain
+    ? 'The transaction ended during a failover, either by this abort or by its producer.'
+    : ALREADY_ENDED_MESSAGE
 }
 
-function sendAbort({ data, coordinators, controller }: Parts, target: AbortTarget): Promise<Routed<boolean>> {
+function sendAbort({ data, coordinators, controller }: BrokerParts, target: AbortTarget): Promise<Routed<boolean>> {
   const { producerId, producerEpoch } = target
   if (target.kind === 'known') {
     const locate = coordinatorOf(coordinators.transactions.topic, target.id)
-    return onBroker(data, locate, call => call('abortTransaction', [target.id, { producerId, producerEpoch }]))
+    return sendToBroker(data, locate, call => call('abortTransaction', [target.id, { producerId, producerEpoch }]))
   }
   const { topic, partition, firstOffset } = target
-  return onBroker(
+  return sendToBroker(
     data,
     () => leaderOf(controller.image, topic, partition),
     call => call('abortHanging', [{ topic, partition, producerId, firstOffset }])

@@ -10,7 +10,7 @@ import { asOutcome, DataAccessError, type Outcome } from '../../partition-access
 import type { HttpAccess } from '../../security/acl/http-access.ts'
 import { type CoordinatorParts, NOT_RUNNING } from './coordinator-requests.ts'
 
-/** A new block of producer ids needs the metadata quorum. */
+/** Limits the wait for a producer id, because allocating a new block of ids needs the metadata quorum. */
 const PRODUCER_ID_TIMEOUT_MS = 5_000
 
 /** Errors that are caused by the records of a batch, so that other records may succeed. */
@@ -21,7 +21,7 @@ const RECORD_ERRORS: ReadonlySet<string> = new Set([
   'CORRUPT_MESSAGE'
 ])
 
-type Parts = CoordinatorParts & {
+type BrokerParts = CoordinatorParts & {
   readonly controller: Pick<Commands, 'image'>
   readonly data: { readonly reader: PartitionReader; readonly writer: PartitionWriter }
 }
@@ -31,14 +31,14 @@ export interface ConsoleLogsOptions {
   readonly clock: Clock
   readonly settings: () => ConfigValues
   /** Null while the broker starts or stops. */
-  readonly running: () => Parts | null
+  readonly running: () => BrokerParts | null
 }
 
 export class ConsoleLogs implements RecordStore {
   readonly #options: ConsoleLogsOptions
   readonly #access: HttpAccess | undefined
 
-  /** Without `access` there is no authorizer. */
+  /** `access` is undefined if no authorizer is configured. */
   constructor(options: ConsoleLogsOptions, access?: HttpAccess) {
     this.#options = options
     this.#access = access
@@ -49,7 +49,7 @@ export class ConsoleLogs implements RecordStore {
   }
 
   topicId(topic: string): string | null {
-    return this.#running().controller.image.topicByName(topic)?.id ?? null
+    return this.#runningBroker().controller.image.topicByName(topic)?.id ?? null
   }
 
   producerExpirationMs(): number {
@@ -57,23 +57,23 @@ export class ConsoleLogs implements RecordStore {
   }
 
   readonly offsets: Method<'offsets'> = async (topic, partitions, { timeMs = null, timeoutMs } = {}) => {
-    const { reader } = this.#authorized('READ', topic).data
+    const { reader } = this.#authorize('READ', topic).data
     const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
-    return (await reader.offsets({ topic, partitions, timestamp: timeMs }, options)).map(orMessage)
+    return (await reader.offsets({ topic, partitions, timestamp: timeMs }, options)).map(valueOrErrorMessage)
   }
 
   readonly read: Method<'read'> = async ({ timeoutMs, ...request }) => {
-    const { reader } = this.#authorized('READ', request.topic).data
+    const { reader } = this.#authorize('READ', request.topic).data
     const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
-    return orMessage(await reader.read(request, options).catch(asOutcome))
+    return valueOrErrorMessage(await reader.read(request, options).catch(asOutcome))
   }
 
   async newProducerId(): Promise<number | null> {
-    const { producerIds } = this.#running().coordinators.transactions
-    const expired = Promise.withResolvers<null>()
-    const timer = this.#options.clock.after(PRODUCER_ID_TIMEOUT_MS, () => expired.resolve(null))
+    const { producerIds } = this.#runningBroker().coordinators.transactions
+    const timeout = Promise.withResolvers<null>()
+    const timer = this.#options.clock.after(PRODUCER_ID_TIMEOUT_MS, () => timeout.resolve(null))
     try {
-      return await Promise.race([producerIds.take(), expired.promise])
+      return await Promise.race([producerIds.take(), timeout.promise])
     } catch (error) {
       if (error instanceof ProposalRefused) return null
       throw error
@@ -83,7 +83,7 @@ export class ConsoleLogs implements RecordStore {
   }
 
   readonly append: Method<'append'> = async ({ topic, partition, records, producer, isCompressed = false }) => {
-    const { writer } = this.#authorized('WRITE', topic).data
+    const { writer } = this.#authorize('WRITE', topic).data
     const builder = this.#build(records)
     const options = producer === null ? {} : { ...producer, producerEpoch: 0 }
     const batch = isCompressed ? builder.buildWithin(builder.sizeInBytes - 1, options) : builder.build(options)
@@ -97,14 +97,16 @@ export class ConsoleLogs implements RecordStore {
   }
 
   readonly producerPositions: Method<'producerPositions'> = async (topic, partitions, producerId) => {
-    const { writer } = this.#authorized('WRITE', topic).data
-    return (await writer.producerPositions({ topic, partitions, producerId })).map(orMessage)
+    const { writer } = this.#authorize('WRITE', topic).data
+    return (await writer.producerPositions({ topic, partitions, producerId })).map(valueOrErrorMessage)
   }
 
-  /** Needs WRITE only: the redrive reads its own last record back, and returns none of it. */
+  /** Requires only WRITE: a dead-letter redrive rereads the last record that it wrote, and does not show it. */
   readonly readBack: Method<'readBack'> = async (topic, partition, fromOffset) => {
-    const { reader } = this.#authorized('WRITE', topic).data
-    return orMessage(await reader.read({ topic, partition, fromOffset, isReadCommitted: false }).catch(asOutcome))
+    const { reader } = this.#authorize('WRITE', topic).data
+    return valueOrErrorMessage(
+      await reader.read({ topic, partition, fromOffset, isReadCommitted: false }).catch(asOutcome)
+    )
   }
 
   #build(records: readonly NewRecord[]): RecordBatchBuilder {
@@ -114,8 +116,8 @@ export class ConsoleLogs implements RecordStore {
     return builder
   }
 
-  /** Checked for every operation, so that a new DENY also ends a live tail or a redrive. */
-  #authorized(operation: 'READ' | 'WRITE', topic: string): Parts {
+  /** Checks the ACLs on every operation, so that a new DENY also stops a live tail or a dead-letter redrive. */
+  #authorize(operation: 'READ' | 'WRITE', topic: string): BrokerParts {
     const access = this.#access
     // `isAllowed` counts and audits the denial.
     if (
@@ -123,17 +125,17 @@ export class ConsoleLogs implements RecordStore {
       access.wouldAllow(operation, 'TOPIC', topic) ||
       access.isAllowed(operation, 'TOPIC', topic)
     )
-      return this.#running()
+      return this.#runningBroker()
     throw new Error(`The ACLs do not allow you to ${operation.toLowerCase()} topic ${topic}.`)
   }
 
-  #running(): Parts {
-    const running = this.#options.running()
-    if (running === null) throw new Error(NOT_RUNNING)
-    return running
+  #runningBroker(): BrokerParts {
+    const broker = this.#options.running()
+    if (broker === null) throw new Error(NOT_RUNNING)
+    return broker
   }
 }
 
-function orMessage<T>(outcome: Outcome<T>): T | string {
+function valueOrErrorMessage<T>(outcome: Outcome<T>): T | string {
   return outcome instanceof DataAccessError ? outcome.message : outcome
 }

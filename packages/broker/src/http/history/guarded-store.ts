@@ -32,7 +32,7 @@ export class GuardedStore {
     this.#options = options
   }
 
-  /** Runs `work` after all earlier work. Null: the store is unavailable. */
+  /** Queues `work` behind all earlier work. Resolves with null if the store is unavailable. */
   read<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {
     const result = this.#queue.then(() => this.#attempt(work))
     this.#queue = result

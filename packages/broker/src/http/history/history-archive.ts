@@ -25,7 +25,7 @@ const CLOSE_MS_MAX = 2_000
 export interface ArchiveOptions extends Omit<GuardedStoreOptions, 'onOpen'> {
   readonly timelines: GroupTimelines
   readonly bytesMax: number
-  /** An fsync in this log directory is overdue, so the store is not touched. */
+  /** Whether an fsync in this log directory is stalled. The store is not accessed during a stall. */
   readonly isStalled: () => boolean
 }
 
@@ -36,7 +36,7 @@ export class HistoryArchive implements Archive {
   #areTimelinesRestored = false
   #expiredHour = Number.NaN
   /** While a write is slow, further samples are dropped instead of queued. */
-  #writing: Promise<unknown> | null = null
+  #pendingWrite: Promise<unknown> | null = null
 
   constructor(options: ArchiveOptions) {
     this.#options = options
@@ -61,8 +61,8 @@ export class HistoryArchive implements Archive {
   /** Also saves the changed timelines, and expires old data once an hour. */
   async addCluster(timeMs: number, sample: Sample): Promise<void> {
     const { timelines, bytesMax, isStalled } = this.#options
-    if (this.#writing !== null || isStalled()) return
-    this.#writing = this.#store.write(async store => {
+    if (this.#pendingWrite !== null || isStalled()) return
+    this.#pendingWrite = this.#store.write(async store => {
       if (this.#expiredHour !== hourOf(timeMs)) {
         timelines.expire(timeMs - WEEK_MS)
         await store.expire(timeMs, bytesMax)
@@ -71,8 +71,8 @@ export class HistoryArchive implements Archive {
       await store.addCluster(timeMs, sample)
       await this.#saveTimelines(store)
     })
-    await this.#writing
-    this.#writing = null
+    await this.#pendingWrite
+    this.#pendingWrite = null
   }
 
   async addGroups(timeMs: number, groups: readonly GroupSample[]): Promise<void> {
@@ -90,13 +90,13 @@ export class HistoryArchive implements Archive {
 
   async close(isClean: boolean): Promise<void> {
     const { timelines, clock } = this.#options
-    const closing = async (): Promise<void> => {
+    const saveAndClose = async (): Promise<void> => {
       if (isClean && timelines.hasChanges) await this.#store.write(store => this.#saveTimelines(store))
       await this.#store.close()
     }
-    const late = Promise.withResolvers<void>()
-    const timer = clock.after(CLOSE_MS_MAX, late.resolve)
-    await Promise.race([closing(), late.promise])
+    const timeout = Promise.withResolvers<void>()
+    const timer = clock.after(CLOSE_MS_MAX, timeout.resolve)
+    await Promise.race([saveAndClose(), timeout.promise])
     timer.cancel()
   }
 
@@ -106,12 +106,12 @@ export class HistoryArchive implements Archive {
 
   async #onOpen(store: HistoryStore): Promise<void> {
     const { timelines, clock } = this.#options
-    const stored = await store.timelines()
-    if (!this.#areTimelinesRestored) timelines.restore(stored)
+    const storedTimelines = await store.timelines()
+    if (!this.#areTimelinesRestored) timelines.restore(storedTimelines)
     this.#areTimelinesRestored = true
     timelines.expire(clock.wallMs() - WEEK_MS)
     // The store may be new, or may have missed changes while it was failing.
-    timelines.markChanged([...stored.keys(), ...timelines.groups()])
+    timelines.markChanged([...storedTimelines.keys(), ...timelines.groups()])
   }
 
   async #saveTimelines(store: HistoryStore): Promise<void> {

@@ -75,7 +75,7 @@ export class HistoryRecorder {
     if (this.#isStopped) return
     this.history.add(timeMs, sample)
     void this.#archive?.addCluster(timeMs, sample)
-    // Once in each minute of the wall clock: an interval would drift, and skip a stored minute now and then.
+    // Groups are sampled once per wall-clock minute. A fixed interval would drift and occasionally skip a minute.
     const minute = Math.floor(timeMs / GROUPS_SAMPLE_MS)
     if (minute === this.#groupsMinute) return
     this.#groupsMinute = minute
@@ -105,19 +105,19 @@ export interface ClusterReport {
 
 /** A value is NaN if a broker's contribution is missing. Graphs show NaN as a gap. */
 export class ClusterSampler {
-  #previous: ClusterReport['reports'] = []
+  #previousReports: ClusterReport['reports'] = []
   #previousMs = 0
 
-  /** Covers the time since the previous call. `nowMs` is monotonic. */
+  /** Computes a sample for the time since the previous call. `nowMs` is monotonic. */
   sample(nowMs: number, { reports, missing }: ClusterReport): Sample {
     const seconds = (nowMs - this.#previousMs) / 1000
     const intervals = missing.every(({ isFenced }) => isFenced) ? this.#intervals(reports) : null
-    this.#previous = reports
+    this.#previousReports = reports
     this.#previousMs = nowMs
     const rate = (name: 'recordsIn' | 'recordsOut' | 'bytesIn' | 'bytesOut'): number =>
       intervals === null ? Number.NaN : sum(intervals.map(([before, now]) => now[name] - before[name])) / seconds
     const directories = reports.flatMap(report => report.directories)
-    const free = directories.flatMap(({ availableBytes }) => availableBytes ?? [])
+    const freeBytes = directories.flatMap(({ availableBytes }) => availableBytes ?? [])
     return {
       recordsIn: rate('recordsIn'),
       recordsOut: rate('recordsOut'),
@@ -127,15 +127,15 @@ export class ClusterSampler {
       fetchP99: p99(intervals ?? [], 'fetchBuckets'),
       diskUsed: missing.length > 0 ? Number.NaN : sum(directories.map(({ usedBytes }) => usedBytes)),
       // The fullest directory is the one that will reject writes.
-      diskFree: missing.length > 0 || free.length === 0 ? Number.NaN : Math.min(...free)
+      diskFree: missing.length > 0 || freeBytes.length === 0 ? Number.NaN : Math.min(...freeBytes)
     }
   }
 
-  /** Null: a broker has restarted or is new, or its metrics are disabled. */
+  /** Each broker's previous and current counters. Null if a broker has restarted, is new or has metrics disabled. */
   #intervals(reports: ClusterReport['reports']): (readonly [Traffic, Traffic])[] | null {
     const intervals: (readonly [Traffic, Traffic])[] = []
     for (const { id, startedWallMs, traffic } of reports) {
-      const before = this.#previous.find(each => each.id === id && each.startedWallMs === startedWallMs)?.traffic
+      const before = this.#previousReports.find(each => each.id === id && each.startedWallMs === startedWallMs)?.traffic
       if (!before || traffic === null) return null
       intervals.push([before, traffic])
     }

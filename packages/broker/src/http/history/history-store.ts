@@ -27,12 +27,12 @@ export interface KeyRange {
 export interface HistoryDatabase {
   getMany(keys: readonly string[]): Promise<readonly (Uint8Array | undefined)[]>
   entries(range: KeyRange): Promise<readonly (readonly [string, Uint8Array])[]>
-  /** Atomic. A null value deletes its key. */
+  /** Applies the changes atomically. A null value deletes its key. */
   write(changes: Iterable<readonly [string, Uint8Array | null]>): Promise<void>
   clear(range: KeyRange): Promise<void>
   /** Frees the disk space of deleted and overwritten values. */
   compact(range: KeyRange): Promise<void>
-  /** An estimate, which may omit the latest writes. */
+  /** Estimates the size of the range. The estimate may omit the latest writes. */
   sizeBytes(range: KeyRange): Promise<number>
   close(): Promise<void>
 }
@@ -41,7 +41,7 @@ export interface HistoryBackend {
   exists(directory: string): boolean
   /** Creates the database if it is missing. */
   open(directory: string): Promise<HistoryDatabase>
-  /** The database must be closed. */
+  /** Deletes the database, which must be closed. */
   destroy(directory: string): void
 }
 
@@ -55,7 +55,7 @@ export class HistoryUnsupported extends Error {
   override readonly name = 'HistoryUnsupported'
 }
 
-/** Part of the stored format: a new series needs a key of its own. */
+/** The columns of a cluster block. They are part of the stored format, so a new series needs its own key. */
 const CLUSTER_COLUMNS: readonly SeriesName[] = [
   'recordsIn',
   'recordsOut',
@@ -69,16 +69,16 @@ const CLUSTER_COLUMNS: readonly SeriesName[] = [
 const LAG_COLUMNS = ['max', 'max'] as const
 /** The maximum number of groups stored per hour. Groups with more lag have priority. */
 export const GROUPS_MAX = 2_000
-/** Clients choose group ids of up to 32 KiB. A longer one has no stored history. */
+/** Groups with longer ids get no stored history. Clients can choose ids of up to 32 KiB. */
 const GROUP_ID_LENGTH_MAX = 512
-const TIMELINES: KeyRange = { gte: 't/', lt: 't0' }
+const TIMELINE_KEYS: KeyRange = { gte: 't/', lt: 't0' }
 
-/** Calls must not overlap. */
+/** Reads and writes the stored history. Method calls must not run concurrently. */
 export class HistoryStore {
   readonly #database: HistoryDatabase
   /** The blocks of the hour that is being written, by key. */
-  #open: { readonly hour: number; readonly blocks: Map<string, HourBlock> } | null = null
-  #minute: { readonly index: number; readonly samples: Sample[] } = { index: -1, samples: [] }
+  #currentHour: { readonly hour: number; readonly blocks: Map<string, HourBlock> } | null = null
+  #currentMinute: { readonly index: number; readonly samples: Sample[] } = { index: -1, samples: [] }
 
   constructor(database: HistoryDatabase) {
     this.#database = database
@@ -86,8 +86,8 @@ export class HistoryStore {
 
   async addCluster(timeMs: number, sample: Sample): Promise<void> {
     const index = Math.floor(timeMs / MINUTE_MS)
-    if (this.#minute.index !== index) this.#minute = { index, samples: [] }
-    const { samples } = this.#minute
+    if (this.#currentMinute.index !== index) this.#currentMinute = { index, samples: [] }
+    const { samples } = this.#currentMinute
     samples.push(sample)
     const row = CLUSTER_COLUMNS.map(name =>
       combined(
@@ -102,11 +102,11 @@ export class HistoryStore {
   async addGroups(timeMs: number, groups: readonly GroupSample[]): Promise<void> {
     const hour = hourOf(timeMs)
     const blocks = await this.#blocksOf(hour)
-    let free = GROUPS_MAX - blocks.size + (blocks.has(clusterKey(hour)) ? 1 : 0)
+    let freeSlots = GROUPS_MAX - blocks.size + (blocks.has(clusterKey(hour)) ? 1 : 0)
     const changes: [string, Uint8Array][] = []
     for (const { groupId, lagSeconds, lag } of groups.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0))) {
       const key = groupKey(hour, groupId)
-      if (groupId.length > GROUP_ID_LENGTH_MAX || (!blocks.has(key) && free-- <= 0)) continue
+      if (groupId.length > GROUP_ID_LENGTH_MAX || (!blocks.has(key) && freeSlots-- <= 0)) continue
       changes.push(setRow(blocks, key, timeMs, [lagSeconds ?? Number.NaN, lag ?? Number.NaN]))
     }
     await this.#database.write(changes)
@@ -131,7 +131,7 @@ export class HistoryStore {
     return { lagSeconds, lag }
   }
 
-  /** The groups of the latest hour in the range that has any, by their highest lag in seconds in that hour. */
+  /** The `count` groups with the highest peak lag in seconds, in the latest hour of the range that has group data. */
   async laggiestGroups({ fromMs, toMs }: Omit<TimeRange, 'pointsMax'>, count: number): Promise<string[]> {
     for (let hour = hourOf(toMs); hour >= hourOf(fromMs); hour--) {
       const prefix = groupKey(hour, '')
@@ -151,16 +151,16 @@ export class HistoryStore {
   }
 
   async timelines(): Promise<Map<string, readonly TimelineEvent[]>> {
-    const entries = await this.#database.entries(TIMELINES)
-    return new Map(entries.map(([key, value]) => [key.slice(TIMELINES.gte.length), parseEvents(value)]))
+    const entries = await this.#database.entries(TIMELINE_KEYS)
+    return new Map(entries.map(([key, value]) => [key.slice(TIMELINE_KEYS.gte.length), parseEvents(value)]))
   }
 
   /** An empty timeline is deleted. */
   saveTimelines(timelines: readonly (readonly [string, readonly TimelineEvent[]])[]): Promise<void> {
-    const storable = timelines.filter(([groupId]) => groupId.length <= GROUP_ID_LENGTH_MAX)
+    const storableTimelines = timelines.filter(([groupId]) => groupId.length <= GROUP_ID_LENGTH_MAX)
     return this.#database.write(
-      storable.map(([groupId, events]) => [
-        TIMELINES.gte + groupId,
+      storableTimelines.map(([groupId, events]) => [
+        TIMELINE_KEYS.gte + groupId,
         events.length === 0 ? null : Buffer.from(JSON.stringify(events))
       ])
     )
@@ -169,34 +169,39 @@ export class HistoryStore {
   /** Deletes the hours older than a week, and then the oldest ones until the rest fits. The current hour stays. */
   async expire(nowMs: number, bytesMax: number): Promise<void> {
     // Each block of the last hour was written up to 60 times.
-    await this.#database.compact({ gte: hourKey(hourOf(nowMs) - 1), lt: TIMELINES.lt })
-    let first = hourOf(nowMs - WEEK_MS)
+    await this.#database.compact({ gte: hourKey(hourOf(nowMs) - 1), lt: TIMELINE_KEYS.lt })
+    let firstHour = hourOf(nowMs - WEEK_MS)
     const sizeFrom = (hour: number): Promise<number> =>
-      this.#database.sizeBytes({ gte: hourKey(hour), lt: TIMELINES.lt })
-    while (first < hourOf(nowMs) && (await sizeFrom(first)) > bytesMax) first++
-    const expired = { gte: 'h/', lt: hourKey(first) }
-    await this.#database.clear(expired)
-    await this.#database.compact(expired)
+      this.#database.sizeBytes({ gte: hourKey(hour), lt: TIMELINE_KEYS.lt })
+    while (firstHour < hourOf(nowMs) && (await sizeFrom(firstHour)) > bytesMax) firstHour++
+    const expiredRange = { gte: 'h/', lt: hourKey(firstHour) }
+    await this.#database.clear(expiredRange)
+    await this.#database.compact(expiredRange)
   }
 
   close(): Promise<void> {
     return this.#database.close()
   }
 
-  /** The hour may have blocks already: after a restart, or when the clock was set back. */
+  /** Loads an hour's blocks. They may already exist after a restart, or after the clock was set back. */
   async #blocksOf(hour: number): Promise<Map<string, HourBlock>> {
-    if (this.#open?.hour === hour) return this.#open.blocks
+    if (this.#currentHour?.hour === hour) return this.#currentHour.blocks
     const entries = await this.#database.entries({ gte: hourKey(hour), lt: hourKey(hour + 1) })
     const columnsOf = (key: string): number => (key === clusterKey(hour) ? CLUSTER_COLUMNS : LAG_COLUMNS).length
-    this.#open = { hour, blocks: new Map(entries.map(([key, value]) => [key, new HourBlock(columnsOf(key), value)])) }
-    return this.#open.blocks
+    this.#currentHour = {
+      hour,
+      blocks: new Map(entries.map(([key, value]) => [key, new HourBlock(columnsOf(key), value)]))
+    }
+    return this.#currentHour.blocks
   }
 
   async #read(range: TimeRange, keyOf: (hour: number) => string, columns: number): Promise<Map<number, HourBlock>> {
-    const first = hourOf(range.fromMs)
-    const hours = Array.from({ length: hourOf(range.toMs) - first + 1 }, (_, index) => first + index)
+    const firstHour = hourOf(range.fromMs)
+    const hours = Array.from({ length: hourOf(range.toMs) - firstHour + 1 }, (_, index) => firstHour + index)
     const values = await this.#database.getMany(hours.map(keyOf))
-    return new Map(values.flatMap((value, index) => (value ? [[first + index, new HourBlock(columns, value)]] : [])))
+    return new Map(
+      values.flatMap((value, index) => (value ? [[firstHour + index, new HourBlock(columns, value)]] : []))
+    )
   }
 }
 

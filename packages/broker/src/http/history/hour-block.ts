@@ -3,7 +3,7 @@ import type { Combine, Points, TimeRange } from '@streambus/console/history'
 
 export const MINUTE_MS = 60_000
 export const HOUR_MS = 3_600_000
-const MINUTES = 60
+const MINUTES_PER_HOUR = 60
 
 export function hourOf(timeMs: number): number {
   return Math.floor(timeMs / HOUR_MS)
@@ -15,11 +15,11 @@ export class HourBlock {
   readonly #bytes: Buffer
   #length: number
 
-  constructor(columns: number, stored: Uint8Array = new Uint8Array()) {
+  constructor(columns: number, storedBytes: Uint8Array = new Uint8Array()) {
     this.#columns = columns
-    this.#bytes = Buffer.alloc(MINUTES * columns * 4, 0xff)
-    this.#length = Math.min(stored.length, this.#bytes.length)
-    this.#bytes.set(stored.subarray(0, this.#length))
+    this.#bytes = Buffer.alloc(MINUTES_PER_HOUR * columns * 4, 0xff)
+    this.#length = Math.min(storedBytes.length, this.#bytes.length)
+    this.#bytes.set(storedBytes.subarray(0, this.#length))
   }
 
   get(timeMs: number, column: number): number {
@@ -37,19 +37,21 @@ export class HourBlock {
   }
 
   #position(timeMs: number): number {
-    return (Math.floor(timeMs / MINUTE_MS) - hourOf(timeMs) * MINUTES) * this.#columns * 4
+    return (Math.floor(timeMs / MINUTE_MS) - hourOf(timeMs) * MINUTES_PER_HOUR) * this.#columns * 4
   }
 }
 
-/** NaN if no value is known. */
+/** The maximum or mean of the values, ignoring NaN. Returns NaN if no value remains. */
 export function combined(values: readonly number[], combine: Combine): number {
-  const known = values.filter(value => !Number.isNaN(value))
-  if (known.length === 0) return Number.NaN
-  return combine === 'max' ? Math.max(...known) : known.reduce((sum, value) => sum + value, 0) / known.length
+  const knownValues = values.filter(value => !Number.isNaN(value))
+  if (knownValues.length === 0) return Number.NaN
+  return combine === 'max'
+    ? Math.max(...knownValues)
+    : knownValues.reduce((sum, value) => sum + value, 0) / knownValues.length
 }
 
 /**
- * One Points per column, all with the same times, starting at the first known value. Steps are whole minutes and
+ * Returns a series per column, with shared timestamps that start at the first known value. Steps are whole minutes and
  * aligned to the epoch, so that a point does not change from one request to the next.
  */
 export function downsample(

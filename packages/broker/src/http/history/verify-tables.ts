@@ -13,7 +13,7 @@ const CRC_MASK_DELTA = 0xa282ead8
 const SNAPPY = 1
 const INDEX_BYTES_MAX = 64 * 1024 * 1024
 
-/** One table, of about 2 MiB, per step. Throws HistoryCorrupt. */
+/** Verifies each table file (about 2 MiB), and yields after each file. Throws HistoryCorrupt. */
 export function* verifyTables(disk: Disk, directory: string): Generator<void, void> {
   for (const { name } of disk.list(directory)) {
     if (!name.endsWith('.ldb')) continue
@@ -43,9 +43,9 @@ function verifyTable(table: Buffer): void {
   verifyListedBlocks(table, verifiedBlock(table, footer))
 }
 
-function verifyListedBlocks(table: Buffer, stored: Buffer): void {
-  const content = stored.subarray(0, -1)
-  const index = stored.at(-1) === SNAPPY ? decompress('snappy', content, INDEX_BYTES_MAX) : content
+function verifyListedBlocks(table: Buffer, storedBlock: Buffer): void {
+  const content = storedBlock.subarray(0, -1)
+  const index = storedBlock.at(-1) === SNAPPY ? decompress('snappy', content, INDEX_BYTES_MAX) : content
   const restartCount = index.readUInt32LE(index.length - 4)
   const entries = new Cursor(index, 0)
   while (entries.position < index.length - 4 * (restartCount + 1)) {
@@ -61,8 +61,8 @@ function verifiedBlock(table: Buffer, handle: Cursor): Buffer {
   if (start + size + TRAILER_BYTES > table.length) throw new Error('a block lies outside the file')
   const block = table.subarray(start, start + size + 1)
   const crc = crc32c(block)
-  const masked = (((crc >>> 15) | (crc << 17)) + CRC_MASK_DELTA) >>> 0
-  if (masked !== table.readUInt32LE(start + size + 1)) throw new Error(`checksum mismatch at position ${start}`)
+  const maskedCrc = (((crc >>> 15) | (crc << 17)) + CRC_MASK_DELTA) >>> 0
+  if (maskedCrc !== table.readUInt32LE(start + size + 1)) throw new Error(`checksum mismatch at position ${start}`)
   return block
 }
 

@@ -6,7 +6,7 @@ import { cpuProfileText, DiagnosticsLock, heapSnapshot, profileCpu, watchEventLo
 import { type AdminRequest, type AdminResponse, failure, json, type Route } from '../route.ts'
 
 const SECONDS_MAX = 60
-const SECONDS = 10
+const DEFAULT_SECONDS = 10
 
 export interface DiagnosticsOptions {
   readonly clock: Clock
@@ -16,7 +16,7 @@ export interface DiagnosticsOptions {
   readonly heapSnapshotBytesMax: () => number
 }
 
-interface Diagnosis {
+interface Diagnostic {
   readonly name: string
   readonly summary: string
   run(request: AdminRequest): AdminResponse | Promise<AdminResponse>
@@ -25,11 +25,11 @@ interface Diagnosis {
 /** Diagnostics require a token, run one at a time, and last at most a minute. */
 export function diagnosticsRoutes(options: DiagnosticsOptions): readonly Route[] {
   const lock = new DiagnosticsLock()
-  const diagnoses = [eventLoop(options), heap(), cpuProfile(options), snapshot(options)]
-  return diagnoses.map(diagnosis => route(diagnosis, lock, options.log))
+  const diagnostics = [eventLoop(options), heap(), cpuProfile(options), snapshot(options)]
+  return diagnostics.map(diagnostic => route(diagnostic, lock, options.log))
 }
 
-function route({ name, summary, run }: Diagnosis, lock: DiagnosticsLock, log: Log): Route {
+function route({ name, summary, run }: Diagnostic, lock: DiagnosticsLock, log: Log): Route {
   return {
     method: 'GET',
     path: `/api/v1/diagnostics/${name}`,
@@ -58,23 +58,23 @@ function route({ name, summary, run }: Diagnosis, lock: DiagnosticsLock, log: Lo
   }
 }
 
-function eventLoop({ clock }: DiagnosticsOptions): Diagnosis {
+function eventLoop({ clock }: DiagnosticsOptions): Diagnostic {
   return {
     name: 'event-loop',
     summary: `event loop delay and utilization; ?seconds=1…${SECONDS_MAX}`,
     async run({ query, signal }) {
       const seconds = secondsOf(query)
       if (typeof seconds !== 'number') return seconds
-      const before = performance.eventLoopUtilization()
+      const baseline = performance.eventLoopUtilization()
       const { ticks, delayMs } = await watchEventLoop(clock, seconds * 1000, signal)
-      const { utilization } = performance.eventLoopUtilization(before)
+      const { utilization } = performance.eventLoopUtilization(baseline)
       const counts = Object.fromEntries(countBy(process.getActiveResourcesInfo()))
       return json(200, { seconds, ticks, delay_ms: delayMs, utilization, active_resources: counts })
     }
   }
 }
 
-function heap(): Diagnosis {
+function heap(): Diagnostic {
   return {
     name: 'heap',
     summary: 'process memory and heap usage by space',
@@ -87,7 +87,7 @@ function heap(): Diagnosis {
   }
 }
 
-function cpuProfile({ clock, brokerId }: DiagnosticsOptions): Diagnosis {
+function cpuProfile({ clock, brokerId }: DiagnosticsOptions): Diagnostic {
   return {
     name: 'cpu-profile',
     summary: `a .cpuprofile of the event loop; ?seconds=1…${SECONDS_MAX}`,
@@ -95,32 +95,32 @@ function cpuProfile({ clock, brokerId }: DiagnosticsOptions): Diagnosis {
       const seconds = secondsOf(query)
       if (typeof seconds !== 'number') return seconds
       const profile = await profileCpu(clock, seconds * 1000, signal)
-      return file(`broker-${brokerId}.cpuprofile`, cpuProfileText(profile))
+      return fileResponse(`broker-${brokerId}.cpuprofile`, cpuProfileText(profile))
     }
   }
 }
 
-function snapshot({ brokerId, heapSnapshotBytesMax }: DiagnosticsOptions): Diagnosis {
+function snapshot({ brokerId, heapSnapshotBytesMax }: DiagnosticsOptions): Diagnostic {
   return {
     name: 'heap-snapshot',
     summary: 'a .heapsnapshot; pauses the broker for about a second per 100 MiB of heap',
     run({ signal }) {
       const { used_heap_size: usedBytes } = getHeapStatistics()
       const bytesMax = heapSnapshotBytesMax()
-      if (usedBytes <= bytesMax) return file(`broker-${brokerId}.heapsnapshot`, heapSnapshot(signal))
+      if (usedBytes <= bytesMax) return fileResponse(`broker-${brokerId}.heapsnapshot`, heapSnapshot(signal))
       const message = `the heap has ${usedBytes} bytes, admin.heap.snapshot.max.bytes allows ${bytesMax}`
       return failure(409, 'heap_too_large', message)
     }
   }
 }
 
-function file(name: string, stream: AsyncIterable<Uint8Array | string>): AdminResponse {
+function fileResponse(name: string, stream: AsyncIterable<Uint8Array | string>): AdminResponse {
   const headers = { 'Content-Disposition': `attachment; filename="${name}"` }
   return { status: 200, contentType: 'application/json; charset=utf-8', text: '', stream, headers }
 }
 
 function secondsOf(query: URLSearchParams): number | AdminResponse {
-  const text = query.get('seconds') ?? String(SECONDS)
+  const text = query.get('seconds') ?? String(DEFAULT_SECONDS)
   const seconds = /^\d{1,2}$/.test(text) ? Number(text) : 0
   if (seconds >= 1 && seconds <= SECONDS_MAX) return seconds
   return failure(400, 'invalid_seconds', `seconds must be a whole number from 1 to ${SECONDS_MAX}; got '${text}'`)

@@ -19,8 +19,8 @@ export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
-      const { value: all, missingBrokers } = await cluster.groups()
-      const { page, paging } = pageAfter(all, query, limit, ({ group }) => group.groupId)
+      const { value: groups, missingBrokers } = await cluster.groups()
+      const { page, paging } = pageAfter(groups, query, limit, ({ group }) => group.groupId)
       return json(200, { groups: page.map(summarizeGroup), ...paging, missing_brokers: missingBrokers })
     }
   }
@@ -56,20 +56,20 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
     summary: 'one consumer group: members, their partitions, lag by partition, recent events; ?after=EVENT',
     async handle({ params, query }) {
       const afterText = query.get('after') ?? '0'
-      const after = /^\d{1,15}$/.test(afterText) ? Number(afterText) : -1
-      if (after < 0)
+      const afterId = /^\d{1,15}$/.test(afterText) ? Number(afterText) : -1
+      if (afterId < 0)
         return failure(400, 'invalid_after', `after must be the id of an event, a whole number; got '${afterText}'`)
-      const { value: found, missingBrokers } = await cluster.group(params.get('id') ?? '')
-      if (found === null && missingBrokers.length > 0) return coordinatorUnavailable(missingBrokers)
-      if (found === null) return failure(404, 'unknown_group', UNKNOWN_GROUP)
-      const { lag, description, events } = found
+      const { value: details, missingBrokers } = await cluster.group(params.get('id') ?? '')
+      if (details === null && missingBrokers.length > 0) return coordinatorUnavailable(missingBrokers)
+      if (details === null) return failure(404, 'unknown_group', UNKNOWN_GROUP)
+      const { lag, description, events } = details
       return json(200, {
         ...summarizeGroup(lag),
         generation: description.generation,
         protocol: description.protocol,
         members: description.members.map(describeMember),
         offsets: lag.partitions.map(describeOffset),
-        timeline: events.filter(({ id }) => id > after).map(describeEvent),
+        timeline: events.filter(({ id }) => id > afterId).map(describeEvent),
         missing_brokers: missingBrokers
       })
     }
@@ -115,7 +115,7 @@ function describeOffset(view: PartitionLagView): object {
 }
 
 function describeEvent({ id, timeMs, ...event }: TimelineEvent): object {
-  const what =
+  const eventFields =
     'reason' in event
       ? {
           generation: event.generation,
@@ -123,7 +123,7 @@ function describeEvent({ id, timeMs, ...event }: TimelineEvent): object {
           ...('durationMs' in event ? { duration_ms: event.durationMs } : {})
         }
       : { member_id: event.memberId, client_id: event.clientId, instance_id: event.instanceId }
-  return { id, time: new Date(timeMs).toISOString(), kind: event.kind, ...what }
+  return { id, time: new Date(timeMs).toISOString(), kind: event.kind, ...eventFields }
 }
 
 export function queuesRoute({ cluster }: { readonly cluster: ClusterView }): Route {
@@ -134,8 +134,8 @@ export function queuesRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
-      const { value: all, missingBrokers } = await cluster.queues()
-      const { page, paging } = pageAfter(all, query, limit, ({ groupId }) => groupId)
+      const { value: queues, missingBrokers } = await cluster.queues()
+      const { page, paging } = pageAfter(queues, query, limit, ({ groupId }) => groupId)
       return json(200, { queues: page.map(summarizeQueue), ...paging, missing_brokers: missingBrokers })
     }
   }

@@ -10,7 +10,7 @@ import { type AdminResponse, isFlagSet, json, type Route, timestamp } from '../r
 
 const CHECK_GROUPS: readonly CheckGroup[] = ['broker', 'storage', 'cluster']
 
-/** Programs rely on this shape: three checks. `?verbose=1` adds every check, its duration and the broker's identity. */
+/** Programs rely on the response having three checks. `?verbose=1` shows all checks and the broker's identity. */
 export function healthRoute(health: Health, view: BrokerView, clock: Clock): Route {
   return {
     method: 'GET',
@@ -18,13 +18,13 @@ export function healthRoute(health: Health, view: BrokerView, clock: Clock): Rou
     summary: 'health of this broker: 200 or 503; ?verbose=1 for details',
     async handle({ query }) {
       const report = await health.run()
-      const head = { status: statusOf(report), timestamp: timestamp(clock.wallMs()) }
+      const commonFields = { status: statusOf(report), timestamp: timestamp(clock.wallMs()) }
       const status = report.isHealthy ? 200 : 503
-      if (!isFlagSet(query.get('verbose'))) return json(status, { ...head, checks: briefChecks(report) })
+      if (!isFlagSet(query.get('verbose'))) return json(status, { ...commonFields, checks: briefChecks(report) })
       const uptime = Math.round(clock.monotonicMs() - view.startedMonotonicMs) / 1000
       const log_dirs = view.logDirectories().map(({ path, isNew = false }) => ({ path: resolve(path), new: isNew }))
       const identity = { uptime, version: view.version, environment: view.environment, log_dirs }
-      return json(status, { ...head, ...identity, checks: verboseChecks(report) })
+      return json(status, { ...commonFields, ...identity, checks: verboseChecks(report) })
     }
   }
 }
@@ -42,12 +42,14 @@ function briefChecks({ checks }: HealthReport): Record<string, string> {
 
 /** `ok`, or the messages of the group's checks. Errors hide the milder messages. */
 function summarizeGroup(name: CheckGroup, problems: readonly CheckReport[]): string {
-  const worst = problems.reduce<CheckState>((state, problem) => worse(state, problem.state), 'ok')
-  if (worst === 'ok') return 'ok'
-  const inError = problems.filter(({ state }) => state === 'error')
-  const shown = inError.length > 0 ? inError : problems
-  const text = shown.map(({ name: part, message }) => (part === name ? message : `${part}: ${message}`)).join('; ')
-  return worst === 'error' ? text : `${worst}: ${text}`
+  const worstState = problems.reduce<CheckState>((state, problem) => worse(state, problem.state), 'ok')
+  if (worstState === 'ok') return 'ok'
+  const errors = problems.filter(({ state }) => state === 'error')
+  const reportedChecks = errors.length > 0 ? errors : problems
+  const text = reportedChecks
+    .map(({ name: part, message }) => (part === name ? message : `${part}: ${message}`))
+    .join('; ')
+  return worstState === 'error' ? text : `${worstState}: ${text}`
 }
 
 function verboseChecks({ checks }: HealthReport): Record<string, object> {
@@ -96,21 +98,21 @@ export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/
   }
 }
 
-/** For `?strict=1`: why no other broker may be stopped now, however long this one has been running. */
+/** For `?strict=1`: why it is unsafe to stop another broker now, or null. Checked on every request. */
 function replicationProblem(view: BrokerView): 'quorum' | 'fenced' | 'lagging' | null {
   const { controllerId, brokers } = view.cluster()
   if (controllerId === -1) return 'quorum'
-  const live = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
-  if (!live.includes(view.brokerId)) return 'fenced'
+  const liveIds = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  if (!liveIds.includes(view.brokerId)) return 'fenced'
   const { laggingBrokers } = view.replicas()
   if (!laggingBrokers.has(view.brokerId)) return null
   // If every broker lags, as under overload, one stays ready so that clients can still bootstrap.
-  return live.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
+  return liveIds.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
 }
 
 function readinessResponse(report: HealthReport, view: BrokerView): AdminResponse {
-  const failing = report.checks.filter(({ state }) => state === 'error')
-  const checks = Object.fromEntries(failing.map(({ name, message }) => [name, message]))
+  const failedChecks = report.checks.filter(({ state }) => state === 'error')
+  const checks = Object.fromEntries(failedChecks.map(({ name, message }) => [name, message]))
   if (!isReady(view, report.isServing)) return json(503, { status: 'not ready', reason: 'checks', checks })
   return json(200, report.isHealthy ? { status: 'ready' } : { status: 'degraded', checks })
 }
@@ -151,7 +153,7 @@ export function healthClusterRoute(view: BrokerView, clock: Clock): Route {
       const problems = [
         ...outages,
         ...fenced.map(id => `broker ${id} is fenced`),
-        ...counted(partitions.underReplicated, 'under-replicated')
+        ...partitionCountMessages(partitions.underReplicated, 'under-replicated')
       ]
       return json(outages.length > 0 ? 503 : 200, {
         status: outages.length > 0 ? 'unhealthy' : problems.length > 0 ? 'degraded' : 'healthy',
@@ -174,12 +176,12 @@ function outagesOf(view: BrokerView, { offline, underMinIsr }: PartitionHealth):
   const quorum = quorumProblem(view)
   return [
     ...(quorum === null ? [] : [quorum]),
-    ...counted(offline, 'offline'),
-    ...counted(underMinIsr, 'below min.insync.replicas')
+    ...partitionCountMessages(offline, 'offline'),
+    ...partitionCountMessages(underMinIsr, 'below min.insync.replicas')
   ]
 }
 
-function counted(count: number, state: string): string[] {
+function partitionCountMessages(count: number, state: string): string[] {
   return count === 0 ? [] : [`${count} ${count === 1 ? 'partition is' : 'partitions are'} ${state}`]
 }
 
@@ -198,12 +200,15 @@ export function monitoringHealthRoute(health: Health): Route {
     summary: 'every health check as a service, with its latency: 200 or 503',
     async handle() {
       const { checks } = await health.run()
-      const worst = checks.reduce<CheckState>((state, check) => worse(state, check.state), 'ok')
+      const worstState = checks.reduce<CheckState>((state, check) => worse(state, check.state), 'ok')
       const services = checks.map(({ name, state, message, durationMs }) => {
         const latency = rounded(durationMs)
         return [name, { status: STATUSES[state], ...(message === '' ? {} : { message }), latency_ms: latency }]
       })
-      return json(worst === 'error' ? 503 : 200, { status: STATUSES[worst], services: Object.fromEntries(services) })
+      return json(worstState === 'error' ? 503 : 200, {
+        status: STATUSES[worstState],
+        services: Object.fromEntries(services)
+      })
     }
   }
 }

@@ -66,7 +66,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     monitoringMetricsRoute(metrics, view),
     clusterRoute(view, cluster, options.ports),
     ...FILTERED_ROUTES.map(create =>
-      onceStarted(view, {
+      withStartupGuard(view, {
         ...create(options),
         handle(request) {
           const { access } = request
@@ -81,12 +81,12 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     putLogLevelRoute(logControl, log),
     ...diagnosticsRoutes({ ...options, brokerId: view.brokerId })
   ]
-  const home: Route = homeRoute(options, () => [home, ...routes])
-  return [home, ...routes]
+  const rootRoute: Route = homeRoute(options, () => [rootRoute, ...routes])
+  return [rootRoute, ...routes]
 }
 
 /** Responds with 503 during startup, when an empty list would wrongly suggest an empty cluster. */
-function onceStarted(view: BrokerView, route: Route): Route {
+function withStartupGuard(view: BrokerView, route: Route): Route {
   return {
     ...route,
     handle(request) {

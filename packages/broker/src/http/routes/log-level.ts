@@ -56,8 +56,8 @@ function parse(body: unknown): Change | AdminResponse {
   const fields = new Map(Object.entries(body))
   const level: unknown = fields.get('level')
   const logger: unknown = fields.get('logger') ?? null
-  const unknown = [...fields.keys()].filter(key => key !== 'level' && key !== 'logger')
-  if (unknown.length > 0) return badRequest('known fields are level and logger')
+  const unknownFields = [...fields.keys()].filter(key => key !== 'level' && key !== 'logger')
+  if (unknownFields.length > 0) return badRequest('known fields are level and logger')
   if (logger !== null && (typeof logger !== 'string' || !LOGGER_NAME.test(logger))) {
     return badRequest(
       'logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 characters long'

@@ -28,7 +28,7 @@ export interface DetailedSources extends Omit<DetailedOptions, 'seriesMax'> {
 /** Serves the requested families without the series limits of /metrics. The work is time-sliced. */
 export function metricsDetailedRoute(sources: DetailedSources): Route {
   const { view, clock, isEnabled, seriesMax = DETAILED_SERIES_MAX } = sources
-  let inFlight = 0
+  let inFlightCount = 0
   return {
     method: 'GET',
     path: '/metrics/detailed',
@@ -36,13 +36,13 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
     hasNoHead: true,
     async handle({ query, accept, signal, access }) {
       if (!isEnabled) return metricsAreOff()
-      const requested = detailedQuery(query)
-      if ('status' in requested) return requested
-      if (inFlight >= IN_FLIGHT_MAX || signal.aborted) return busy()
-      inFlight++
-      signal.addEventListener('abort', () => void inFlight--, { once: true })
-      const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, requested)
-      if (listings === null) return tooMany(seriesMax)
+      const selection = detailedQuery(query)
+      if ('status' in selection) return selection
+      if (inFlightCount >= IN_FLIGHT_MAX || signal.aborted) return busyResponse()
+      inFlightCount++
+      signal.addEventListener('abort', () => void inFlightCount--, { once: true })
+      const listings = await detailedSeries({ view: visibleTo(view, access), clock, seriesMax }, selection)
+      if (listings === null) return tooManySeriesResponse(seriesMax)
       const format = negotiate(accept)
       const pieces = writeSnapshot(listings, format, LINES_PER_TURN)
       return { status: 200, contentType: CONTENT_TYPES[format], text: '', stream: onePerTurn(pieces, clock) }
@@ -50,12 +50,12 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
   }
 }
 
-function busy(): AdminResponse {
+function busyResponse(): AdminResponse {
   const message = `the limit of ${IN_FLIGHT_MAX} concurrent detailed requests is reached; retry in a second`
   return { ...failure(503, 'busy', message), headers: RETRY_AFTER }
 }
 
-function tooMany(seriesMax: number): AdminResponse {
+function tooManySeriesResponse(seriesMax: number): AdminResponse {
   const message = `the response would have more than ${seriesMax} series; request fewer families, topics or groups`
   return failure(400, 'too_many_series', message, { limit: seriesMax })
 }
@@ -82,75 +82,75 @@ const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 
 /** Parses `?family=…&topic=…&group=…`. Returns an error response if the query is invalid. */
 function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
-  const unknown = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
-  if (unknown !== undefined) {
+  const unknownParameter = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
+  if (unknownParameter !== undefined) {
     return badQuery(
       'unknown_parameter',
-      `unknown parameter ${truncated(unknown)}; the parameters are ${PARAMETERS.join(', ')}`
+      `unknown parameter ${truncate(unknownParameter)}; the parameters are ${PARAMETERS.join(', ')}`
     )
   }
-  const requested = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
+  const params = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
   for (const name of PARAMETERS) {
-    const count = requested[name].length
+    const count = params[name].length
     if (count > VALUES_MAX) {
       const message = `${name} is given ${count} times, at most ${VALUES_MAX} are allowed; use PREFIX* to match many`
       return badQuery('too_many_values', message)
     }
-    if (requested[name].includes('')) return badQuery('empty_value', `${name} is empty; specify a name or PREFIX*`)
+    if (params[name].includes('')) return badQuery('empty_value', `${name} is empty; specify a name or PREFIX*`)
   }
-  const families = familiesOf(requested.family)
-  return 'status' in families ? families : filtered(families, requested)
+  const families = familiesOf(params.family)
+  return 'status' in families ? families : withLabelFilters(families, params)
 }
 
-function familiesOf(requested: readonly string[]): ReadonlySet<MetricKey> | AdminResponse {
-  const found = new Set<MetricKey>()
-  for (const text of requested) {
+function familiesOf(patterns: readonly string[]): ReadonlySet<MetricKey> | AdminResponse {
+  const families = new Set<MetricKey>()
+  for (const text of patterns) {
     const isSelected = nameFilter([text])
     const keys = [...FAMILIES].filter(([name]) => isSelected(name)).map(([, key]) => key)
     if (keys.length === 0) return badFamily(text)
-    for (const key of keys) found.add(key)
+    for (const key of keys) families.add(key)
   }
-  if (found.size > 0) return found
+  if (families.size > 0) return families
   return badQuery('no_family', 'family is missing: specify at least one of the families below, or PREFIX*')
 }
 
-function filtered(
+function withLabelFilters(
   families: ReadonlySet<MetricKey>,
-  requested: Readonly<Record<Parameter, readonly string[]>>
+  params: Readonly<Record<Parameter, readonly string[]>>
 ): DetailedQuery | AdminResponse {
   for (const label of ['topic', 'group'] as const) {
     const hasLabel = [...families].some(key => (catalogue[key].labels as readonly string[]).includes(label))
-    if (requested[label].length === 0 || hasLabel) continue
-    const message = `${label}=${truncated(requested[label][0] ?? '')} has no effect: none of the families in this request has that label`
+    if (params[label].length === 0 || hasLabel) continue
+    const message = `${label}=${truncate(params[label][0] ?? '')} has no effect: none of the families in this request has that label`
     return badQuery('filter_without_effect', message)
   }
-  return { families, isTopicWanted: nameFilter(requested.topic), isGroupWanted: nameFilter(requested.group) }
+  return { families, isTopicWanted: nameFilter(params.topic), isGroupWanted: nameFilter(params.group) }
 }
 
 function badFamily(text: string): AdminResponse {
-  const known = CATALOGUE.find(({ name }) => name === text)
-  if (known === undefined) {
-    return badQuery('unknown_family', `family=${truncated(text)}: no family below has this name or prefix`)
+  const definition = CATALOGUE.find(({ name }) => name === text)
+  if (definition === undefined) {
+    return badQuery('unknown_family', `family=${truncate(text)}: no family below has this name or prefix`)
   }
-  const why =
-    known.cardinality === 'A'
+  const reason =
+    definition.cardinality === 'A'
       ? 'does not grow with topics or groups, so /metrics always has it'
       : 'is a counter, and only /metrics has counters; beyond its limits they are aggregated in __other__'
-  return badQuery('family_not_detailed', `family=${text} ${why}`)
+  return badQuery('family_not_detailed', `family=${text} ${reason}`)
 }
 
 function badQuery(code: string, message: string): AdminResponse {
   return failure(400, code, message, { families: [...FAMILIES.keys()] })
 }
 
-function truncated(text: string): string {
+function truncate(text: string): string {
   return text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
 }
 
 /** Matches exact names, and prefixes that end with `*`. An empty list matches every name. */
 function nameFilter(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => true
-  const exact = new Set(patterns)
+  const exactNames = new Set(patterns)
   const prefixes = patterns.filter(each => each.endsWith('*')).map(each => each.slice(0, -1))
-  return name => exact.has(name) || prefixes.some(prefix => name.startsWith(prefix))
+  return name => exactNames.has(name) || prefixes.some(prefix => name.startsWith(prefix))
 }

@@ -12,7 +12,7 @@ export function metricsAreOff(): AdminResponse {
 
 /** Negotiates OpenMetrics or text format 0.0.4, and gzip. */
 export function metricsRoute(metrics: BrokerMetrics): Route {
-  const compressed = new GzipCache()
+  const gzipCache = new GzipCache()
   const vary = { Vary: 'Accept, Accept-Encoding' }
   return {
     method: 'GET',
@@ -22,9 +22,9 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
     async handle({ accept, acceptEncoding }) {
       if (!metrics.isEnabled) return metricsAreOff()
       const { contentType, pieces } = await metrics.expose(accept)
-      const plain = { status: 200, contentType, text: '', pieces, headers: vary }
-      if (!acceptsGzip(acceptEncoding)) return plain
-      return { ...plain, pieces: await compressed.of(pieces), headers: { ...vary, 'Content-Encoding': 'gzip' } }
+      const plainResponse = { status: 200, contentType, text: '', pieces, headers: vary }
+      if (!acceptsGzip(acceptEncoding)) return plainResponse
+      return { ...plainResponse, pieces: await gzipCache.of(pieces), headers: { ...vary, 'Content-Encoding': 'gzip' } }
     }
   }
 }
@@ -115,9 +115,9 @@ function sum(family: Cells['activeResources' | 'connectionsThrottled' | 'consume
 /** The highest lag of any group. `__other__` is skipped: it sums the groups with the least lag. */
 function maxLag({ consumerGroupLag, consumerGroupLagUnknownPartitions }: Cells): number | null {
   if (sum(consumerGroupLagUnknownPartitions) > 0) return null
-  let highest = 0
+  let highestLag = 0
   for (const { labels, cell } of consumerGroupLag.children()) {
-    if (labels['group'] !== OVERFLOW_LABEL) highest = Math.max(highest, cell.value)
+    if (labels['group'] !== OVERFLOW_LABEL) highestLag = Math.max(highestLag, cell.value)
   }
-  return highest
+  return highestLag
 }

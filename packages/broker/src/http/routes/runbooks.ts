@@ -3,9 +3,9 @@ import { readFile } from 'node:fs/promises'
 import { type AdminResponse, failure, type Route } from '../route.ts'
 
 /** The folder has the same relative position in a clone, the npm package and the image. */
-const FOLDER = new URL('../../../../../docs/runbooks/', import.meta.url)
-/** Letters and digits only, so that a name cannot leave the folder. Runbooks link to each other with the suffix. */
-const NAME = /^([A-Za-z0-9]{1,100})(?:\.md)?$/
+const RUNBOOKS_DIRECTORY = new URL('../../../../../docs/runbooks/', import.meta.url)
+/** Allows only letters and digits, to prevent path traversal. Links between runbooks have the `.md` suffix. */
+const NAME_PATTERN = /^([A-Za-z0-9]{1,100})(?:\.md)?$/
 
 /** The routes are open: runbooks are the same in every installation, and on-call staff may have no login. */
 export function runbookRoutes(): readonly Route[] {
@@ -21,8 +21,8 @@ export function runbookRoutes(): readonly Route[] {
 }
 
 /** Responds with the Markdown source as plain text, which browsers display and never execute. */
-async function runbook(requested: string): Promise<AdminResponse> {
-  const name = NAME.exec(requested)?.[1]
+async function runbook(requestedName: string): Promise<AdminResponse> {
+  const name = NAME_PATTERN.exec(requestedName)?.[1]
   const text = name === undefined ? null : await read(name)
   if (text === null) return failure(404, 'not_found', 'no runbook has this name; /runbooks lists them')
   return { status: 200, contentType: 'text/plain; charset=utf-8', text }
@@ -30,7 +30,7 @@ async function runbook(requested: string): Promise<AdminResponse> {
 
 async function read(name: string): Promise<string | null> {
   try {
-    return await readFile(new URL(`${name}.md`, FOLDER), 'utf8')
+    return await readFile(new URL(`${name}.md`, RUNBOOKS_DIRECTORY), 'utf8')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
     throw error

@@ -20,17 +20,17 @@ export function topicsRoute({ view, cluster }: { readonly view: BrokerView; read
 }
 
 function summarise({ name, id, isInternal, partitions }: ClusterTopic): object {
-  const sizeOf = (which: 'log' | 'local'): number =>
-    partitions.reduce((sum, each) => sum + (each[which]?.sizeBytes ?? 0), 0)
-  const isKnown = partitions.every(({ log }) => log !== null)
+  const sizeOf = (field: 'log' | 'local'): number =>
+    partitions.reduce((sum, each) => sum + (each[field]?.sizeBytes ?? 0), 0)
+  const isSizeKnown = partitions.every(({ log }) => log !== null)
   return {
     name,
     id,
     internal: isInternal,
     partitions: partitions.length,
     replication_factor: partitions[0]?.replicas.length ?? 0,
-    size_bytes: isKnown ? sizeOf('log') : null,
-    remote_size_bytes: isKnown ? partitions.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0) : null,
+    size_bytes: isSizeKnown ? sizeOf('log') : null,
+    remote_size_bytes: isSizeKnown ? partitions.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0) : null,
     local_size_bytes: sizeOf('local')
   }
 }

@@ -28,8 +28,8 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
         )
       }
       const { value, missingBrokers } = await cluster.transactions()
-      const all = value.all.filter(each => state === null || each.state === state)
-      const { page, paging } = pageAfter(all, query, limit, ({ transactionalId }) => transactionalId)
+      const transactions = value.all.filter(each => state === null || each.state === state)
+      const { page, paging } = pageAfter(transactions, query, limit, ({ transactionalId }) => transactionalId)
       const { hanging } = value
       return json(200, {
         transactions: page.map(each => summarize(each, clock.wallMs())),

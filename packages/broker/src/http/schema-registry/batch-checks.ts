@@ -28,7 +28,7 @@ export interface BatchChecksOptions {
   readonly clock: Clock
   /** Null until the registry is loaded and has caught up with `_schemas`. */
   readonly checkNow: () => RecordCheck | null
-  /** False: a schema that `checkNow` does not know may have been registered at another broker a moment ago. */
+  /** False if another broker may have just registered a schema that `checkNow` does not know yet. */
   readonly isLatest: () => boolean
   /** Rejects when the registry cannot be used. */
   readonly check: () => Promise<RecordCheck>
@@ -53,16 +53,16 @@ export class BatchChecks {
     if (check === null) return false
     const errors: RecordError[] = []
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + SYNC_MS_MAX
+    const deadlineMs = clock.monotonicMs() + SYNC_MS_MAX
     for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
-      if (clock.monotonicMs() >= untilMs) return false
+      if (clock.monotonicMs() >= deadlineMs) return false
       const problem = this.#problemOrTask(check, field)
       if (problem === null) continue
       if (typeof problem !== 'string') return false
       if (errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
     }
     if (errors.length > 0 && !this.#options.isLatest()) return false
-    this.#decide(topic, errors)
+    this.#reportResult(topic, errors)
     return true
   }
 
@@ -73,13 +73,13 @@ export class BatchChecks {
     })
     const pause = timeSlicer(this.#options.clock, SLICE_MS)
     for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
-      const next = pause()
-      if (next !== null) await next
-      const found = this.#problemOrTask(check, field)
-      const problem = found === null || typeof found === 'string' ? found : await this.#run(found)
+      const nextTurn = pause()
+      if (nextTurn !== null) await nextTurn
+      const result = this.#problemOrTask(check, field)
+      const problem = result === null || typeof result === 'string' ? result : await this.#run(result)
       if (problem !== null && errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
     }
-    this.#decide(topic, errors)
+    this.#reportResult(topic, errors)
   }
 
   #problemOrTask(check: RecordCheck, field: CheckedField): string | SchemaTask | null {
@@ -95,12 +95,12 @@ export class BatchChecks {
     return problem
   }
 
-  #decide(topic: string, errors: readonly RecordError[]): void {
-    const [first] = errors
-    this.#options.probe.batchChecked(topic, first === undefined)
-    if (first === undefined) return
+  #reportResult(topic: string, errors: readonly RecordError[]): void {
+    const [firstError] = errors
+    this.#options.probe.batchChecked(topic, firstError === undefined)
+    if (firstError === undefined) return
     const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
-    const message = `${count} of its records do not match the schema that the topic requires; record ${first.index}: ${first.message}`
+    const message = `${count} of its records do not match the schema that the topic requires; record ${firstError.index}: ${firstError.message}`
     throw new InvalidRecordError(Errors.INVALID_RECORD, message, errors)
   }
 }

@@ -5,7 +5,7 @@ import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
 import type { BatchChecksProbe } from './batch-checks.ts'
 import type { SchemaApi, SchemaProbe } from './schema-api.ts'
 
-const TYPES = ['AVRO', 'JSON', 'PROTOBUF']
+const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF']
 
 export function bindSchemas(
   { cells }: BrokerMetrics,
@@ -14,7 +14,7 @@ export function bindSchemas(
 ): SchemaProbe & BatchChecksProbe {
   // Each conflict is logged once, although the topic is replayed after every leader change.
   const conflicts = new Set<string>()
-  const checked = (isValid: boolean): void => {
+  const countValidation = (isValid: boolean): void => {
     cells.schemaValidations.add(1)
     if (!isValid) cells.schemaValidationErrors.add(1)
   }
@@ -24,13 +24,13 @@ export function bindSchemas(
       cells.schemaRequestDuration.child(route, String(status)).observe(durationMs / 1000)
     },
     batchChecked(topic, isValid) {
-      checked(isValid)
+      countValidation(isValid)
       if (!isValid) cells.schemaIdFailures.child(topic).add(1)
     },
     schemaRegistered: () => cells.schemasRegistered.add(1),
     compatibilityChecked(level, isCompatible) {
       cells.schemaCompatibilityChecks.child(level, isCompatible ? 'compatible' : 'incompatible').add(1)
-      checked(isCompatible)
+      countValidation(isCompatible)
     },
     schemaLookedUp: isFound => cells.schemaCache.child(isFound ? 'hit' : 'miss').add(1),
     corruptRecord: (offset, error) =>
@@ -59,14 +59,14 @@ export function bindSchemas(
 /** Updates the numbers of schemas and subjects before each scrape. */
 export function observeSchemas(metrics: BrokerMetrics, api: Pick<SchemaApi, 'count'>): void {
   const { schemas, schemaSubjects, schemaRegistryLeader } = metrics.cells
-  let counted: Awaited<ReturnType<SchemaApi['count']>> = null
+  let counts: Awaited<ReturnType<SchemaApi['count']>> = null
   metrics.beforeCollect(async () => {
-    counted = await api.count()
+    counts = await api.count()
   })
   metrics.beforeRender(() => {
-    schemaRegistryLeader.set(counted === null ? 0 : 1)
+    schemaRegistryLeader.set(counts === null ? 0 : 1)
     // Only the registry's leader reports: a former leader must not keep its last counts.
-    schemaSubjects.set(counted?.subjects ?? 0)
-    for (const type of TYPES) schemas.child(type).set(counted?.schemas.get(type) ?? 0)
+    schemaSubjects.set(counts?.subjects ?? 0)
+    for (const type of SCHEMA_TYPES) schemas.child(type).set(counts?.schemas.get(type) ?? 0)
   })
 }

@@ -16,7 +16,7 @@ import { loadRegistry } from '@streambus/schema-registry/log'
 import type { SchemasTopicReader } from './topic-reader.ts'
 
 /** The first segments of the registry's paths: the admin port serves other paths too. */
-const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
+const REGISTRY_PATH_PATTERN = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
 
 export interface SchemaProbe extends RegistryProbe {
   responded(route: string, status: number, durationMs: number): void
@@ -45,7 +45,7 @@ export interface SchemaApiOptions {
   readonly notReady: () => string | null
 }
 
-/** With `problem`, the schemas cannot be read and the value is empty. */
+/** If `problem` is set, the schemas could not be read and the value is empty. */
 type OrProblem<T> = T & { readonly problem?: string }
 type Subjects = Pick<Catalogue, 'subjects' | 'versions' | 'levelOf' | 'referrers' | 'compare'>
 
@@ -57,14 +57,14 @@ const NO_SUBJECTS: Subjects = {
   compare: async () => []
 }
 
-interface Loaded {
+interface LoadedRegistry {
   readonly registry: Registry
   readonly api: RegistryApi
 }
 
 export class SchemaApi {
   readonly #options: SchemaApiOptions
-  #loaded: Promise<Loaded> | null = null
+  #loadedRegistry: Promise<LoadedRegistry> | null = null
   #registry: Registry | null = null
 
   constructor(options: SchemaApiOptions) {
@@ -72,7 +72,7 @@ export class SchemaApi {
   }
 
   static owns(path: string): boolean {
-    return PATHS.test(path)
+    return REGISTRY_PATH_PATTERN.test(path)
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
@@ -86,7 +86,7 @@ export class SchemaApi {
     return response
   }
 
-  /** Null if unknown, and on brokers that do not lead the topic. Without schemas the registry stays unloaded. */
+  /** Counts the schemas. Null on failure, or if this broker is not the leader. An empty registry is not loaded. */
   async count(): Promise<SchemaCounts | null> {
     const { topic, notReady, probe } = this.#options
     if (notReady() !== null || !topic.isLocal) return null
@@ -100,33 +100,33 @@ export class SchemaApi {
     }
   }
 
-  /** For record validation. Rejects while the registry cannot be used. */
+  /** Returns the record validator. Rejects while the registry is unavailable. */
   async recordCheck(): Promise<RecordCheck> {
     await this.#options.topic.refresh()
     return (await this.#load()).registry.recordCheck()
   }
 
-  /** Null: there are no schemas. */
+  /** Returns the record decoder, or null if there are no schemas. */
   recordReader(): Promise<OrProblem<Pick<RecordReader, 'jsonOf'>> | null> {
     return this.#readIfAny<Pick<RecordReader, 'jsonOf'>>(registry => registry.recordReader(), { jsonOf: () => null })
   }
 
-  /** Null: there are no schemas. */
+  /** Returns the subjects and their versions, or null if there are no schemas. */
   catalogue(): Promise<OrProblem<Subjects> | null> {
     const { worker } = this.#options
     return this.#readIfAny(registry => registry.catalogue(worker ? task => worker.run(task) : null), NO_SUBJECTS)
   }
 
-  async #readIfAny<T>(read: (registry: Registry) => Promise<T>, empty: T): Promise<OrProblem<T> | null> {
+  async #readIfAny<T>(read: (registry: Registry) => Promise<T>, emptyValue: T): Promise<OrProblem<T> | null> {
     const { topic, notReady } = this.#options
     try {
       const problem = notReady()
-      if (problem !== null) return { ...empty, problem }
+      if (problem !== null) return { ...emptyValue, problem }
       await topic.refresh()
       if (topic.endOffset === 0) return null
       return (await read((await this.#load()).registry)) as OrProblem<T>
     } catch (error) {
-      return { ...empty, problem: (error as Error).message }
+      return { ...emptyValue, problem: (error as Error).message }
     }
   }
 
@@ -135,12 +135,12 @@ export class SchemaApi {
     return this.#options.topic.isFresh ? (this.#registry?.recordCheckNow() ?? null) : null
   }
 
-  #load(): Promise<Loaded> {
-    this.#loaded ??= this.#create()
-    return this.#loaded
+  #load(): Promise<LoadedRegistry> {
+    this.#loadedRegistry ??= this.#create()
+    return this.#loadedRegistry
   }
 
-  async #create(): Promise<Loaded> {
+  async #create(): Promise<LoadedRegistry> {
     const { topic, probe, clusterId, version, nextTurn = null } = this.#options
     const { Registry, RegistryApi: Api } =
       nextTurn === null ? await import('@streambus/schema-registry') : await loadRegistry(nextTurn)

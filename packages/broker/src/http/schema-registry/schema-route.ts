@@ -28,36 +28,39 @@ export class SchemaRoute {
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
     const { clock, locateLeader, handle } = this.#options
-    const untilMs = clock.monotonicMs() + WAIT_MS_MAX
+    const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
     for (;;) {
-      const at = locateLeader()
-      const response = at === 'here' ? await handle(request) : await this.#forward(at, request)
+      const leader = locateLeader()
+      const response = leader === 'here' ? await handle(request) : await this.#forward(leader, request)
       // This request may have created the topic on another broker, or its leader may have changed.
-      if (response !== null && (response.status < SERVER_ERROR || locateLeader() === at)) return response
+      if (response !== null && (response.status < SERVER_ERROR || locateLeader() === leader)) return response
       // A retry of a successful DELETE would fail with 404.
-      if (typeof at === 'number' && request.method === 'DELETE')
-        return registryError(503, `broker ${at} has not responded: check whether the deletion took effect`)
-      if (clock.monotonicMs() > untilMs) return registryError(503, 'the topic _schemas has no leader: try again')
+      if (typeof leader === 'number' && request.method === 'DELETE')
+        return registryError(503, `broker ${leader} has not responded: check whether the deletion took effect`)
+      if (clock.monotonicMs() > deadlineMs) return registryError(503, 'the topic _schemas has no leader: try again')
       await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
     }
   }
 
-  /** Handles a forwarded request. Null: this broker does not lead the topic. */
+  /** Handles a forwarded request. Returns null if this broker is not the leader of `_schemas`. */
   async handleForwarded(request: Omit<RegistryRequest, 'query'>, query: string): Promise<RegistryResponse | null> {
     const { locateLeader, handle } = this.#options
     return locateLeader() === 'here' ? handle({ ...request, query: new URLSearchParams(query) }) : null
   }
 
-  async #forward(at: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
-    if (at === 'offline') return null
-    return (await this.#options.sendRpc(at, 'schemaRequest', [request, query.toString()])) as RegistryResponse | null
+  async #forward(leader: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
+    if (leader === 'offline') return null
+    return (await this.#options.sendRpc(leader, 'schemaRequest', [
+      request,
+      query.toString()
+    ])) as RegistryResponse | null
   }
 }
 
 const NOT_FOUND = 404
 
 /**
- * Keeps a new or deposed leader of `_schemas` from denying a registration that another leader has acknowledged. Only a
+ * Keeps a new or stale leader of `_schemas` from returning 404 for a schema that another leader has registered. Only a
  * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
  */
 export async function handleAsLeader(

@@ -118,7 +118,7 @@ export class SchemaService {
     const address = config.schemaRegistryListener
     if (address === null) return null
     const security = httpSecurity('SCHEMA_REGISTRY', this.#options)
-    const mounted: MountedApi = { ...this.mounted, owns: () => true }
+    const api: MountedApi = { ...this.mounted, owns: () => true }
     // Schemas may be confidential, so no route is served without TLS.
     const tls = address.isTls ? await httpsOf('SCHEMA_REGISTRY', { ...this.#options, isOpen: () => false }) : null
     this.#server = new AdminServer({
@@ -127,14 +127,14 @@ export class SchemaService {
       log: this.#log,
       title: 'schema registry',
       routes: [],
-      mounted: [mounted],
+      mounted: [api],
       ...security,
       tls
     })
     try {
-      const bound = await this.#server.start()
+      const boundAddress = await this.#server.start()
       if (!isLoopback(address.host) && security.users === null) this.#warnOfOpenAddress(address.host)
-      return bound
+      return boundAddress
     } catch (error) {
       if (!address.isPreset) throw error
       const message = `the schema registry has no port of its own: ${address.host}:${address.port} is not available`

@@ -28,7 +28,7 @@ export interface TopicLocatorOptions {
 }
 
 export class TopicLocator {
-  /** Usable while this broker is the leader. */
+  /** The local replica of `_schemas`, which is usable only while this broker is its leader. */
   readonly local: SchemaTopic
   readonly #options: TopicLocatorOptions
 
@@ -47,13 +47,13 @@ export class TopicLocator {
   }
 
   reader(): PartitionReader {
-    const running = this.#options.running()
-    if (running === null) throw new SchemaLogError(NOT_RUNNING)
-    const topic = running.controller.image.topicByName(SCHEMAS_TOPIC)
+    const broker = this.#options.running()
+    if (broker === null) throw new SchemaLogError(NOT_RUNNING)
+    const topic = broker.controller.image.topicByName(SCHEMAS_TOPIC)
     if (topic === undefined) throw new SchemaLogError('it was deleted')
     checkPartitionCount(topic.partitions.length)
     checkCompacted(topicSettings(topic.configs, this.#options.settings()))
-    return running.data.reader
+    return broker.data.reader
   }
 
   async sendRpc(...rpc: Parameters<SchemasRpc>): Promise<unknown> {
@@ -79,9 +79,9 @@ export class TopicLocator {
 
   /** Resolves with null, or with why the topic cannot be created. */
   async #ensureTopic(): Promise<string | null> {
-    const running = this.#options.running()
-    if (running === null) return NOT_RUNNING
-    const { controller } = running
+    const broker = this.#options.running()
+    if (broker === null) return NOT_RUNNING
+    const { controller } = broker
     if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
     const configs = new Map([
       ['cleanup.policy', 'compact'],
@@ -89,9 +89,9 @@ export class TopicLocator {
       ['unclean.leader.election.enable', 'false']
     ])
     const topic = { name: SCHEMAS_TOPIC, partitionCount: 1, replicationFactor: -1, assignments: null, configs }
-    const [created] = await controller.createTopics([topic], { validateOnly: false })
-    if (created === undefined || !('errorMessage' in created)) return null
-    const errorName = errorByCode(created.errorCode)?.name
-    return errorName === 'TOPIC_ALREADY_EXISTS' ? null : `it cannot be created: ${created.errorMessage}`
+    const [result] = await controller.createTopics([topic], { validateOnly: false })
+    if (result === undefined || !('errorMessage' in result)) return null
+    const errorName = errorByCode(result.errorCode)?.name
+    return errorName === 'TOPIC_ALREADY_EXISTS' ? null : `it cannot be created: ${result.errorMessage}`
   }
 }

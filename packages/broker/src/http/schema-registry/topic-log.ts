@@ -61,7 +61,7 @@ export class SchemaTopic implements SchemaLog {
     return typeof leader === 'string' || leader.isHighWatermarkCurrent
   }
 
-  /** Waits for `isHighWatermarkCurrent`, at most for the commit timeout. What is committed can be served either way. */
+  /** Waits up to the commit timeout for `isHighWatermarkCurrent`. Committed records stay readable on timeout. */
   async awaitEnd(): Promise<void> {
     if (this.isHighWatermarkCurrent) return
     try {
@@ -83,7 +83,7 @@ export class SchemaTopic implements SchemaLog {
     const leader = this.#leaderIfExists()
     if (leader === null || leader.isAllCommitted) return
     if (leader.inSyncCount < leader.minInSync) throw new SchemaLogError('it has too few in-sync replicas')
-    await committed('an earlier write is not committed', waiter =>
+    await waitForCommit('an earlier write is not committed', waiter =>
       leader.whenAllCommitted(this.#options.commitTimeoutMs(), waiter)
     )
   }
@@ -109,26 +109,31 @@ export class SchemaTopic implements SchemaLog {
     const records: StoredRecord[] = []
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
     try {
-      const read = replica.read({ fromOffset: offset, untilOffset: endOffset, bytesMax: READ_BYTES, minOneBatch: true })
+      const result = replica.read({
+        fromOffset: offset,
+        untilOffset: endOffset,
+        bytesMax: READ_BYTES,
+        minOneBatch: true
+      })
       // Keys and values are copied, because the read buffer returns to its pool.
-      const keep = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : Buffer.from(bytes))
+      const copy = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : Buffer.from(bytes))
       const onRecord = (record: StoredRecord): void =>
-        void records.push({ ...record, key: keep(record.key), value: keep(record.value) })
-      if (read.buffer !== null) readBatches(read.buffer, offset, onRecord)
-      read.release()
-      return { incarnation, endOffset, records, nextOffset: read.nextOffset }
+        void records.push({ ...record, key: copy(record.key), value: copy(record.value) })
+      if (result.buffer !== null) readBatches(result.buffer, offset, onRecord)
+      result.release()
+      return { incarnation, endOffset, records, nextOffset: result.nextOffset }
     } catch (error) {
       if (isUnreadable(error)) throw new SchemaLogError(error.message)
       throw error
     }
   }
 
-  async append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
+  async append(records: readonly NewRecord[], expectedEnd?: LogPosition): Promise<void> {
     const problem = await this.#options.ensure()
     if (problem !== null) throw new SchemaLogError(problem)
     const leader = this.#leader()
     // Nothing is awaited between this check and the append.
-    if (expected !== undefined && !endsAt(leader, expected)) throw new WriterFenced()
+    if (expectedEnd !== undefined && !endsAt(leader, expectedEnd)) throw new WriterFenced()
     const { rejection } = leader.replica.directory
     if (rejection !== null) throw new SchemaLogError(rejection)
     const timestamp = this.#options.clock.wallMs()
@@ -167,9 +172,9 @@ export class SchemaTopic implements SchemaLog {
       throw new SchemaLogError(message, true)
     }
     try {
-      const appended = leader.appendInternal(batch)
-      return committed('the write is not acknowledged and may still take effect', waiter =>
-        leader.whenCommitted(appended, this.#options.commitTimeoutMs(), waiter)
+      const appendResult = leader.appendInternal(batch)
+      return waitForCommit('the write is not acknowledged and may still take effect', waiter =>
+        leader.whenCommitted(appendResult, this.#options.commitTimeoutMs(), waiter)
       )
     } catch (error) {
       if (error instanceof AppendError || error instanceof DiskError) throw new SchemaLogError(error.message)
@@ -196,7 +201,7 @@ function endsAt({ replica, epoch }: Leadership, { incarnation, endOffset }: LogP
   return incarnationOf(replica.topicId, epoch) === incarnation && replica.log.logEndOffset === endOffset
 }
 
-function committed(problem: string, wait: (waiter: CommitWaiter) => void): Promise<void> {
+function waitForCommit(problem: string, wait: (waiter: CommitWaiter) => void): Promise<void> {
   return new Promise((resolve, reject) =>
     wait({ committed: resolve, failed: error => reject(new SchemaLogError(`${problem} (${error})`)) })
   )
@@ -209,18 +214,18 @@ function* readSteps(
 ): Generator<void, void> {
   let offset = Math.max(fromOffset, replica.sharedLogStart)
   while (offset < untilOffset) {
-    const read = replica.read({ fromOffset: offset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
-    if (read.buffer !== null) readBatches(read.buffer, offset, onRecord)
-    offset = read.nextOffset
-    read.release()
+    const result = replica.read({ fromOffset: offset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    if (result.buffer !== null) readBatches(result.buffer, offset, onRecord)
+    offset = result.nextOffset
+    result.release()
     yield
   }
 }
 
 export function readBatches(buffer: Buffer, fromOffset: number, onRecord: (record: StoredRecord) => void): void {
-  walkBatches(buffer, (at, sizeBytes) => {
-    if (sizeBytes <= HEADER_BYTES || isControl(buffer, at)) return
-    forEachRecord(buffer.subarray(at, at + sizeBytes), {}, ({ key, value, offset, timestamp }) => {
+  walkBatches(buffer, (position, sizeBytes) => {
+    if (sizeBytes <= HEADER_BYTES || isControl(buffer, position)) return
+    forEachRecord(buffer.subarray(position, position + sizeBytes), {}, ({ key, value, offset, timestamp }) => {
       if (offset >= fromOffset) onRecord({ key, value, offset, timestampMs: timestamp })
     })
   })

@@ -12,7 +12,7 @@ import { asOutcome, DataAccessError, type PartitionReader } from '../../partitio
 import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
 
 /** A deleted schema stays valid for this long on the brokers that do not lead the topic. */
-const FRESH_MS = 1_000
+const END_OFFSET_TTL_MS = 1_000
 /** The timeout is short, because produce requests wait for these reads. */
 const READ_TIMEOUT_MS = 5_000
 
@@ -40,8 +40,8 @@ export interface SchemasTopicReaderOptions {
 export class SchemasTopicReader implements SchemaLog {
   readonly #options: SchemasTopicReaderOptions
   /** The end of the log according to the leader's last response. */
-  #seen = { incarnation: '', endOffset: 0 }
-  #seenMs = Number.NEGATIVE_INFINITY
+  #leaderEnd = { incarnation: '', endOffset: 0 }
+  #refreshedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: SchemasTopicReaderOptions) {
     this.#options = options
@@ -53,18 +53,18 @@ export class SchemasTopicReader implements SchemaLog {
   }
 
   get incarnation(): string {
-    return this.isLocal ? this.#options.own.incarnation : this.#seen.incarnation
+    return this.isLocal ? this.#options.own.incarnation : this.#leaderEnd.incarnation
   }
 
   get endOffset(): number {
-    return this.isLocal ? this.#options.own.endOffset : this.#seen.endOffset
+    return this.isLocal ? this.#options.own.endOffset : this.#leaderEnd.endOffset
   }
 
   /** `endOffset` is recent enough to validate records. */
   get isFresh(): boolean {
     return this.isLocal
       ? this.#options.own.isHighWatermarkCurrent
-      : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
+      : this.#options.clock.monotonicMs() - this.#refreshedMs < END_OFFSET_TTL_MS
   }
 
   /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */
@@ -84,31 +84,32 @@ export class SchemasTopicReader implements SchemaLog {
     return this.#options.own.settle()
   }
 
-  append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
-    return this.#options.own.append(records, expected)
+  append(records: readonly NewRecord[], expectedEnd?: LogPosition): Promise<void> {
+    return this.#options.own.append(records, expectedEnd)
   }
 
   async #page(fromOffset: number): Promise<SchemaPage> {
     const page = await this.#fetch(fromOffset)
-    this.#seen = { incarnation: page.incarnation, endOffset: page.endOffset }
-    this.#seenMs = this.#options.clock.monotonicMs()
+    this.#leaderEnd = { incarnation: page.incarnation, endOffset: page.endOffset }
+    this.#refreshedMs = this.#options.clock.monotonicMs()
     return page
   }
 
   async #fetch(fromOffset: number): Promise<SchemaPage> {
     const { reader, locateLeader, sendRpc } = this.#options
     const request = { topic: SCHEMAS_TOPIC, partition: 0, fromOffset, isReadCommitted: false }
-    const read = await reader().read(request, { timeoutMs: READ_TIMEOUT_MS }).catch(asOutcome)
-    if (!(read instanceof DataAccessError)) {
-      const { batches, topicId, leaderEpoch, highWatermark: endOffset, nextOffset } = read
+    const result = await reader().read(request, { timeoutMs: READ_TIMEOUT_MS }).catch(asOutcome)
+    if (!(result instanceof DataAccessError)) {
+      const { batches, topicId, leaderEpoch, highWatermark: endOffset, nextOffset } = result
       const records: StoredRecord[] = []
       const buffer = Buffer.from(batches.buffer, batches.byteOffset, batches.length)
-      readBatches(buffer, Math.max(fromOffset, read.logStartOffset), record => void records.push(record))
+      readBatches(buffer, Math.max(fromOffset, result.logStartOffset), record => void records.push(record))
       return { incarnation: incarnationOf(topicId, leaderEpoch), endOffset, records, nextOffset }
     }
-    if (read.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(read.message)
-    const at = locateLeader()
-    const page = typeof at === 'number' ? ((await sendRpc(at, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
+    if (result.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(result.message)
+    const leader = locateLeader()
+    const page =
+      typeof leader === 'number' ? ((await sendRpc(leader, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
     if (page === null) throw new SchemaLogError('its leader does not respond')
     return page
   }

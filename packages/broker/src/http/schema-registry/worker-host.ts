@@ -12,7 +12,7 @@ import {
 import { registryError, type SchemaProbe } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 
-/** Structured cloning drops the class of an error. */
+/** An error as it is sent between threads. `kind` is needed because structured cloning drops the error's class. */
 export interface Failure {
   readonly kind: 'fenced' | 'too-large' | 'log' | 'bug'
   readonly message: string
@@ -55,7 +55,7 @@ type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' |
 export class RegistryWorker {
   readonly #topic: Topic
   readonly #probe: SchemaProbe
-  readonly #pending = new Map<number, (response: RegistryResponse) => void>()
+  readonly #pendingRequests = new Map<number, (response: RegistryResponse) => void>()
   #worker: Worker | null = null
   #lastId = 0
   readonly #clock: Clock
@@ -83,8 +83,8 @@ export class RegistryWorker {
     const worker = (this.#worker ??= this.#start())
     worker.postMessage(message)
     worker.ref()
-    if (this.#pending.size === 0) this.#watch(true)
-    return new Promise(resolve => void this.#pending.set(message.id, resolve))
+    if (this.#pendingRequests.size === 0) this.#resetWatchdog(true)
+    return new Promise(resolve => void this.#pendingRequests.set(message.id, resolve))
   }
 
   stop(): void {
@@ -92,7 +92,7 @@ export class RegistryWorker {
     this.#failAll('the broker is shutting down: try again')
   }
 
-  #watch(isBusy: boolean): void {
+  #resetWatchdog(isBusy: boolean): void {
     this.#watchdog?.cancel()
     if (!isBusy) return
     this.#watchdog = this.#clock.after(WATCHDOG_MS, () => {
@@ -105,33 +105,33 @@ export class RegistryWorker {
 
   #start(): Worker {
     const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { name: 'schemas' })
-    const lost = (error: Error): void => {
+    const onWorkerFailure = (error: Error): void => {
       if (this.#worker !== worker) return
       this.#probe.bug(error)
       this.#failAll('the registry thread has exited; see the broker log for the cause')
     }
-    worker.on('message', (message: FromWorker) => this.#received(worker, message))
-    worker.on('error', lost)
-    worker.on('exit', code => lost(new Error(`the registry thread exited with code ${code}`)))
+    worker.on('message', (message: FromWorker) => this.#onMessage(worker, message))
+    worker.on('error', onWorkerFailure)
+    worker.on('exit', code => onWorkerFailure(new Error(`the registry thread exited with code ${code}`)))
     return worker
   }
 
   #failAll(message: string): void {
     this.#worker = null
-    this.#watch(false)
-    for (const resolve of this.#pending.values()) resolve(registryError(503, message))
-    this.#pending.clear()
+    this.#resetWatchdog(false)
+    for (const resolve of this.#pendingRequests.values()) resolve(registryError(503, message))
+    this.#pendingRequests.clear()
   }
 
-  #received(worker: Worker, message: FromWorker): void {
+  #onMessage(worker: Worker, message: FromWorker): void {
     if (this.#worker !== worker) return
     if (message.kind === 'probe') return (this.#probe[message.event] as (...args: unknown[]) => void)(...message.args)
     const { id } = message
     if (message.kind === 'response') {
-      this.#pending.get(id)?.(message.response)
-      this.#pending.delete(id)
-      if (this.#pending.size === 0) worker.unref()
-      this.#watch(this.#pending.size > 0)
+      this.#pendingRequests.get(id)?.(message.response)
+      this.#pendingRequests.delete(id)
+      if (this.#pendingRequests.size === 0) worker.unref()
+      this.#resetWatchdog(this.#pendingRequests.size > 0)
       return
     }
     const reply = (read: ReadRecords | null, failure: Failure | null): void =>
@@ -139,9 +139,9 @@ export class RegistryWorker {
     const { call } = message
     this.#serve(call).then(
       read => {
-        // A new thread reads the log from the start, so replacing a slow reader would never end.
+        // Reading counts as progress: a replacement thread would reread the log from the start, and time out too.
         const hasAdvanced = call.method === 'read' && read !== null && read.nextOffset > call.fromOffset
-        if (hasAdvanced && this.#worker === worker) this.#watch(this.#pending.size > 0)
+        if (hasAdvanced && this.#worker === worker) this.#resetWatchdog(this.#pendingRequests.size > 0)
         reply(read, null)
       },
       (error: Error) => reply(null, failureOf(error))

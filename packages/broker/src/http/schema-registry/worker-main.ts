@@ -21,16 +21,16 @@ function errorOf({ kind, message }: Failure): Error {
   return kind === 'bug' ? new Error(message) : new SchemaLogError(message, kind === 'too-large')
 }
 
-function end(): LogPosition {
+function logEnd(): LogPosition {
   if ('kind' in position) throw errorOf(position)
   return position
 }
 
 function callHost(call: LogCall): Promise<ReadRecords | null> {
-  const pending = Promise.withResolvers<ReadRecords | null>()
-  calls.set(++lastCallId, pending)
+  const pendingCall = Promise.withResolvers<ReadRecords | null>()
+  calls.set(++lastCallId, pendingCall)
   send({ kind: 'call', id: lastCallId, call })
-  return pending.promise
+  return pendingCall.promise
 }
 
 function report(event: ProbeEvent): (...args: unknown[]) => void {
@@ -39,16 +39,16 @@ function report(event: ProbeEvent): (...args: unknown[]) => void {
 
 const log: SchemaLog = {
   get incarnation() {
-    return end().incarnation
+    return logEnd().incarnation
   },
   get endOffset() {
-    return end().endOffset
+    return logEnd().endOffset
   },
   async read(fromOffset, onRecord) {
-    const read = await callHost({ method: 'read', fromOffset })
-    assert(read !== null, 'a read returns records')
-    for (const record of read.records) onRecord(record)
-    return read.nextOffset
+    const result = await callHost({ method: 'read', fromOffset })
+    assert(result !== null, 'a read returns records')
+    for (const record of result.records) onRecord(record)
+    return result.nextOffset
   },
   settle: async () => void (await callHost({ method: 'settle' })),
   append: async (records, expected) => void (await callHost({ method: 'append', records, expected }))

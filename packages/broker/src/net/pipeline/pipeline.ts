@@ -29,7 +29,7 @@ import type { RequestClock } from './request-clock.ts'
 import type { RequestProbe, TrackedRequest } from './request-probe.ts'
 import { throttleMsOf, withThrottle } from './throttle.ts'
 
-/** A handler whose message types do not matter here: each gets what its own codec decoded. */
+/** A handler with erased message types. This is safe because each handler gets requests decoded by its own codec. */
 type ErasedHandler = Handler<unknown, object>
 
 export interface PipelineOptions {
@@ -139,7 +139,7 @@ export class Pipeline {
     context.handledMs = this.#options.clock.read()
     context.exchange.holdsBack = handler.pipelined !== true || context.holdsBack
     result.then(
-      resolved => this.#finish(handler, context, resolved),
+      response => this.#finish(handler, context, response),
       error => this.#fail(handler, context, error)
     )
   }
@@ -163,7 +163,7 @@ export class Pipeline {
         throttleMs,
         result,
         parts,
-        encode: changed => encode(handler, context, changed)
+        encode: throttledResult => encode(handler, context, throttledResult)
       })
       exchange.throttle(throttleMs)
     }

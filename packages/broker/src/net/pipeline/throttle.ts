@@ -42,9 +42,9 @@ export function withThrottle(
   const fields = response.fields.filter(({ versions }) => includes(versions, version))
   if (result instanceof NoResponse || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
   if (!(result instanceof EncodedResponse)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
-  const [first] = result.chunks
+  const [firstChunk] = result.chunks
   // The body is already encoded, and all such responses begin with the throttle time.
-  if (fields[0]?.name === THROTTLE_FIELD && first !== undefined) first.writeInt32BE(throttleMs, 0)
+  if (fields[0]?.name === THROTTLE_FIELD && firstChunk !== undefined) firstChunk.writeInt32BE(throttleMs, 0)
   return encode(result)
 }
 

@@ -87,16 +87,16 @@ interface PendingChange {
 /** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
 export class AuditEvents implements AccessProbe {
   readonly #options: AuditEventsOptions
-  readonly #anonymous: EventAggregator
-  readonly #authenticated: EventAggregator
-  readonly #allowed: EventAggregator
+  readonly #anonymousEvents: EventAggregator
+  readonly #authenticatedEvents: EventAggregator
+  readonly #allowedEvents: EventAggregator
 
   constructor(options: AuditEventsOptions) {
     this.#options = options
     const { write, clock } = options
-    this.#anonymous = new EventAggregator(write, clock, ANONYMOUS_LIMITS)
-    this.#authenticated = new EventAggregator(write, clock, AUTHENTICATED_LIMITS)
-    this.#allowed = new EventAggregator(write, clock, ALLOWED_LIMITS)
+    this.#anonymousEvents = new EventAggregator(write, clock, ANONYMOUS_LIMITS)
+    this.#authenticatedEvents = new EventAggregator(write, clock, AUTHENTICATED_LIMITS)
+    this.#allowedEvents = new EventAggregator(write, clock, ALLOWED_LIMITS)
   }
 
   decided({ session, operation, type, name, decision }: AuthorizationResult): void {
@@ -108,13 +108,13 @@ export class AuditEvents implements AccessProbe {
       own: { resource: clientText(name) },
       id: {}
     }
-    if (isAllowed) this.#allowed.record('access', 'allowed', occurrence)
+    if (isAllowed) this.#allowedEvents.record('access', 'allowed', occurrence)
     else this.#aggregatorFor(principal).record('access', 'denied', occurrence)
   }
 
   authenticationFailed({ listener, host, connectionId, mechanism, user, isUser, reason }: FailedAuthentication): void {
     const name = user === null ? null : clientText(user)
-    this.#anonymous.record('authentication_failed', 'denied', {
+    this.#anonymousEvents.record('authentication_failed', 'denied', {
       common: { listener, client_host: host, mechanism, reason: clientText(reason) },
       own: name === null ? {} : { user: name },
       id: { connection_id: connectionId },
@@ -140,7 +140,7 @@ export class AuditEvents implements AccessProbe {
   /** Audits a denied admin request. `isUser`: the username exists, even if the password was wrong. */
   adminDenied({ caller, method, path, status, correlationId }: AuditedRequest, isUser: boolean): void {
     const { client_host, ...identity } = caller
-    this.#anonymous.record('admin_refused', 'denied', {
+    this.#anonymousEvents.record('admin_refused', 'denied', {
       common: { client_host, status },
       own: { ...identity, method, path },
       id: { correlation_id: correlationId },
@@ -151,9 +151,9 @@ export class AuditEvents implements AccessProbe {
   /** Audits a change, or a read of sensitive data. `details` must contain no secrets. */
   adminAction({ caller, method, path, status, correlationId }: AuditedRequest, details: AuditFields): void {
     const { client_host, ...identity } = caller
-    const isDone = status < 400
+    const isSuccess = status < 400
     const isAuthenticated = caller.user !== undefined || caller.token !== undefined
-    this.#writerFor(isAuthenticated && isDone)('admin_action', isDone ? 'done' : 'failed', {
+    this.#writerFor(isAuthenticated && isSuccess)('admin_action', isSuccess ? 'done' : 'failed', {
       common: { client_host, ...identity },
       own: { method, path, ...details, status },
       id: { correlation_id: correlationId }
@@ -165,42 +165,42 @@ export class AuditEvents implements AccessProbe {
     this.#options.write('console_change', 'done', { what, ...fields })
   }
 
-  /** Paging and live views repeat the request, so repetitions are counted for a minute. */
+  /** Audits a read of records in the console. Paging and live views repeat it, so repeats are aggregated per minute. */
   consoleRead(caller: AuditFields, topic: string): void {
-    this.#allowed.record('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
+    this.#allowedEvents.record('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
   }
 
   /** Returns the probe for requests that change something. */
   requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
     const context = { image, isShown: this.#options.isShown }
-    const audited = new Map(
+    const auditedApis = new Map(
       apis.flatMap(({ key, name: api }) => {
         const describer = AUDITED_APIS.get(api)
         return describer === undefined ? [] : [[key, { api, describer }] as const]
       })
     )
-    const pending = new WeakMap<TrackedRequest, PendingChange>()
-    const ended = (track: TrackedRequest, response: object | null): void => {
-      const change = pending.get(track)
+    const pendingChanges = new WeakMap<TrackedRequest, PendingChange>()
+    const onRequestEnded = (track: TrackedRequest, response: object | null): void => {
+      const change = pendingChanges.get(track)
       if (change !== undefined) this.#requestEnded(track, change, response)
     }
     return {
       ...SILENT_REQUEST_PROBE,
       started(track, request) {
-        const known = audited.get(track.apiKey)
-        if (known === undefined) return
-        const requested = first(known.describer.requested(request, context))
+        const auditedApi = auditedApis.get(track.apiKey)
+        if (auditedApi === undefined) return
+        const requested = takeFirst(auditedApi.describer.requested(request, context))
         const isValidateOnly = 'validateOnly' in request && request.validateOnly === true
-        pending.set(track, { ...known, what: textsIn(request, nameOf), requested, isValidateOnly })
+        pendingChanges.set(track, { ...auditedApi, what: textsIn(request, nameOf), requested, isValidateOnly })
       },
-      finished: ended,
-      failed: track => ended(track, null)
+      finished: onRequestEnded,
+      failed: track => onRequestEnded(track, null)
     }
   }
 
   /** Writes the pending counts of repeated events. */
   stop(): void {
-    for (const repetitions of [this.#anonymous, this.#authenticated, this.#allowed]) repetitions.flush()
+    for (const aggregator of [this.#anonymousEvents, this.#authenticatedEvents, this.#allowedEvents]) aggregator.flush()
   }
 
   /** Writes several lines for a long request, so that a client cannot hide one change among many. */
@@ -212,24 +212,24 @@ export class AuditEvents implements AccessProbe {
     const { session, clientId, correlationId } = track
     const { principal, host, connectionId } = session
     const errors = response === null ? ['UNKNOWN_SERVER_ERROR'] : textsIn(response, errorOf)
-    const errorCodes = new Map(response === null ? [] : first(describer.errorCodes(response), 2 * OBJECTS_MAX))
-    const results = response === null ? [] : first(describer.results(response))
+    const errorCodes = new Map(response === null ? [] : takeFirst(describer.errorCodes(response), 2 * OBJECTS_MAX))
+    const results = response === null ? [] : takeFirst(describer.results(response))
     const topLevelError = response !== null && 'errorCode' in response ? Number(response.errorCode) : 0
     const descriptions = requested.map(([key, text]) => withErrorName(text, errorCodes.get(key) ?? topLevelError))
     const changes = [...descriptions, ...results].map(text => clientText(text, TEXT_LENGTH_MAX))
-    const more = {
+    const flags = {
       ...(isValidateOnly && { validate_only: true }),
       ...(Math.max(requested.length, results.length) === OBJECTS_MAX && { incomplete: true })
     }
-    const isDone = errors.length === 0
+    const isSuccess = errors.length === 0
     // If the whole request was rejected, the first line is enough.
-    const isWhollyRejected = !isDone && response !== null && ![...errorCodes.values()].includes(0)
+    const isWhollyRejected = !isSuccess && response !== null && ![...errorCodes.values()].includes(0)
     const end = isWhollyRejected ? 1 : changes.length
     const write = this.#writerFor(principal !== ANONYMOUS && !isWhollyRejected && !isValidateOnly)
-    for (let from = 0; from === 0 || from < end; from += TEXTS_MAX) {
-      write('change', isDone ? 'done' : 'refused', {
+    for (let start = 0; start === 0 || start < end; start += TEXTS_MAX) {
+      write('change', isSuccess ? 'done' : 'refused', {
         common: { api, principal: clientText(principal), host, client_id: clientText(clientId) },
-        own: { what, changes: changes.slice(from, from + TEXTS_MAX), errors, ...more },
+        own: { what, changes: changes.slice(start, start + TEXTS_MAX), errors, ...flags },
         id: { request_id: `${connectionId}-${correlationId}` }
       })
     }
@@ -239,12 +239,12 @@ export class AuditEvents implements AccessProbe {
    * Every change by an authenticated principal is written. Other events are aggregated, since clients can flood them.
    */
   #writerFor(isAlwaysWritten: boolean): EventAggregator['record'] {
-    if (!isAlwaysWritten) return this.#authenticated.record.bind(this.#authenticated)
+    if (!isAlwaysWritten) return this.#authenticatedEvents.record.bind(this.#authenticatedEvents)
     return (event, outcome, { common, own, id }) => this.#options.write(event, outcome, { ...common, ...own, ...id })
   }
 
   #aggregatorFor(principal: string): EventAggregator {
-    return principal === ANONYMOUS ? this.#anonymous : this.#authenticated
+    return principal === ANONYMOUS ? this.#anonymousEvents : this.#authenticatedEvents
   }
 }
 
@@ -256,12 +256,12 @@ function failedMechanism({ authentication = null }: Session, { reason, detail }:
   return reason === 'policy' && hasNotTried ? 'none' : null
 }
 
-function first<T>(all: Iterable<T>, countMax = OBJECTS_MAX): readonly T[] {
-  const found: T[] = []
-  for (const each of all) {
-    if (found.push(each) === countMax) break
+function takeFirst<T>(items: Iterable<T>, countMax = OBJECTS_MAX): readonly T[] {
+  const firstItems: T[] = []
+  for (const each of items) {
+    if (firstItems.push(each) === countMax) break
   }
-  return found
+  return firstItems
 }
 
 function nameOf(key: string, value: unknown): string | null {
@@ -275,14 +275,14 @@ function errorOf(key: string, value: unknown): string | null {
 /** The distinct strings that `read` extracts from a message. Only the start of a very large message is scanned. */
 function textsIn(message: object, read: (key: string, value: unknown) => string | null): readonly string[] {
   const texts = new Set<string>()
-  const open: unknown[] = [message]
-  for (let at = 0; at < open.length && at < OBJECTS_MAX && texts.size < TEXTS_MAX; at++) {
-    for (const [key, value] of Object.entries(open[at] as object)) {
+  const queue: unknown[] = [message]
+  for (let index = 0; index < queue.length && index < OBJECTS_MAX && texts.size < TEXTS_MAX; index++) {
+    for (const [key, value] of Object.entries(queue[index] as object)) {
       const values: readonly unknown[] = Array.isArray(value) ? value.slice(0, OBJECTS_MAX) : [value]
       for (const each of values) {
         const text = read(key, each)
         if (text !== null) texts.add(text)
-        else if (typeof each === 'object' && each !== null && !Buffer.isBuffer(each)) open.push(each)
+        else if (typeof each === 'object' && each !== null && !Buffer.isBuffer(each)) queue.push(each)
       }
     }
   }

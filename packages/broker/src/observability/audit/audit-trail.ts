@@ -35,8 +35,8 @@ export class AuditTrail {
   }
 
   /** Combines the request probe with the audit log's. */
-  withRequestAudit(probe: RequestProbe, ...known: Parameters<AuditEvents['requests']>): RequestProbe {
-    return this.events === null ? probe : combineProbes(probe, this.events.requests(...known))
+  withRequestAudit(probe: RequestProbe, ...auditArgs: Parameters<AuditEvents['requests']>): RequestProbe {
+    return this.events === null ? probe : combineProbes(probe, this.events.requests(...auditArgs))
   }
 
   /** Throws DiskError: a broker does not start without its configured audit log. */
@@ -63,16 +63,16 @@ export class AuditTrail {
 const SINK = 'file'
 
 export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: Omit<Telemetry, 'metrics'>): AuditProbe {
-  const [last, dropped] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
-  const [unsynced, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
+  const [lastEventTime, droppedEvents] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
+  const [unsyncedEvents, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
   return {
     logged() {
       cells.auditEventsLogged.add(1)
-      unsynced.add(1)
-      last.set(clock.wallMs() / 1000)
+      unsyncedEvents.add(1)
+      lastEventTime.set(clock.wallMs() / 1000)
     },
-    synced: () => unsynced.set(0),
-    dropped: () => dropped.add(1),
+    synced: () => unsyncedEvents.set(0),
+    dropped: () => droppedEvents.add(1),
     failed(error) {
       failures.add(1)
       const message = 'cannot write the audit log: events are dropped until a write succeeds'

@@ -68,7 +68,7 @@ export interface ChangeDescriber {
 }
 
 /** Creates an entry of `AUDITED_APIS`. */
-function audited<Request extends object, Response extends object>(
+function auditedApi<Request extends object, Response extends object>(
   api: ApiSchema<Request, Response>,
   requested: (request: Request, context: ChangeContext) => Iterable<RequestedChange>,
   errorCodes: (response: NoInfer<Response>) => Iterable<ChangeResult> = () => [],
@@ -147,7 +147,7 @@ function filterText({ principalFilter, resourceNameFilter }: DeleteAclsRequest['
 
 /** The audited APIs, by name. Rejected requests are audited too. */
 export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
-  audited(
+  auditedApi(
     createAclsApi,
     function* ({ creations }) {
       for (const [i, { resourcePatternType: patternType, ...codes }] of creations.entries()) {
@@ -156,7 +156,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ results }) => results.map(({ errorCode }, i) => [i, errorCode])
   ),
-  audited(
+  auditedApi(
     deleteAclsApi,
     function* ({ filters }) {
       for (const [i, filter] of filters.entries()) yield [i, `deleted: ${filterText(filter)}`]
@@ -167,27 +167,27 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
         for (const rule of matchingAcls) yield `deleted: ${describeAcl(rule)}`
     }
   ),
-  audited(
+  auditedApi(
     alterUserScramCredentialsApi,
     function* ({ deletions, upsertions }, { image }) {
       const nameOf = (code: number): string => SCRAM_CODES.get(code) ?? `mechanism ${code}`
-      const deleted = new Map<string, number>()
+      const deletionCounts = new Map<string, number>()
       for (const { name, mechanism } of deletions) {
-        const count = (deleted.get(name) ?? 0) + 1
-        deleted.set(name, count)
+        const count = (deletionCounts.get(name) ?? 0) + 1
+        deletionCounts.set(name, count)
         const isLast = count >= image.scramUsers.mechanismsOf(name).length
         yield [name, `user ${name}: ${isLast ? '' : `password for ${nameOf(mechanism)} `}deleted`]
       }
       for (const { name, mechanism } of upsertions) {
-        const known: readonly string[] = image.scramUsers.mechanismsOf(name)
+        const mechanisms: readonly string[] = image.scramUsers.mechanismsOf(name)
         const password = `password for ${nameOf(mechanism)}`
-        const change = known.includes(nameOf(mechanism)) ? `${password} changed` : `${password} added`
-        yield [name, `user ${name}: ${known.length === 0 ? `added, with a ${password}` : change}`]
+        const change = mechanisms.includes(nameOf(mechanism)) ? `${password} changed` : `${password} added`
+        yield [name, `user ${name}: ${mechanisms.length === 0 ? `added, with a ${password}` : change}`]
       }
     },
     ({ results }) => results.map(({ user, errorCode }) => [user, errorCode])
   ),
-  audited(
+  auditedApi(
     alterClientQuotasApi,
     function* ({ entries }) {
       for (const [i, { entity, ops }] of entries.entries()) {
@@ -197,7 +197,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ entries }) => entries.map(({ errorCode }, i) => [i, errorCode])
   ),
-  audited(
+  auditedApi(
     incrementalAlterConfigsApi,
     function* ({ resources }, context) {
       for (const { configs, ...resource } of resources) {
@@ -207,7 +207,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     configResults
   ),
-  audited(
+  auditedApi(
     alterConfigsApi,
     function* ({ resources }, context) {
       for (const { configs, ...resource } of resources) {
@@ -218,7 +218,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     configResults
   ),
-  audited(
+  auditedApi(
     createTopicsApi,
     function* ({ topics }, context) {
       for (const { name, numPartitions, assignments, configs } of topics) {
@@ -230,13 +230,13 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ topics }) => topics.map(({ name, errorCode }) => [name, errorCode])
   ),
-  audited(
+  auditedApi(
     deleteTopicsApi,
     function* ({ topics, topicNames }, { image }) {
       for (const name of topicNames) yield [name, `topic ${name}: deleted`]
       for (const { name, topicId } of topics) {
-        const known = name ?? image.topicById(topicId)?.name ?? `with the id ${topicId}`
-        yield [name ?? topicId, `topic ${known}: deleted`]
+        const topicName = name ?? image.topicById(topicId)?.name ?? `with the id ${topicId}`
+        yield [name ?? topicId, `topic ${topicName}: deleted`]
       }
     },
     ({ responses }) =>
@@ -245,12 +245,12 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
         [topicId === ZERO_UUID ? '' : topicId, errorCode]
       ])
   ),
-  audited(
+  auditedApi(
     createPartitionsApi,
     ({ topics }) => topics.map(({ name, count }) => [name, `topic ${name}: ${count} partitions`]),
     ({ results }) => results.map(({ name, errorCode }) => [name, errorCode])
   ),
-  audited(
+  auditedApi(
     deleteRecordsApi,
     function* ({ topics }) {
       for (const { name, partitions } of topics) {
@@ -263,7 +263,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ topics }) => partitionResults(topics)
   ),
-  audited(
+  auditedApi(
     alterPartitionReassignmentsApi,
     function* ({ topics }) {
       for (const { name, partitions } of topics) {
@@ -276,7 +276,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ responses }) => partitionResults(responses)
   ),
-  audited(
+  auditedApi(
     alterReplicaLogDirsApi,
     function* ({ dirs }) {
       for (const { path, topics } of dirs) {
@@ -287,7 +287,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ results }) => partitionResults(results.map(({ topicName: name, partitions }) => ({ name, partitions })))
   ),
-  audited(
+  auditedApi(
     electLeadersApi,
     function* ({ electionType, topicPartitions }) {
       const election = electionType === 1 ? 'unclean leader election' : 'preferred leader election'
@@ -302,15 +302,18 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
       }
     }
   ),
-  audited(
+  auditedApi(
     writeTxnMarkersApi,
     function* ({ markers }) {
       for (const { producerId, transactionResult, topics } of markers) {
-        const end = transactionResult ? 'committed' : 'aborted'
+        const outcome = transactionResult ? 'committed' : 'aborted'
         for (const { name, partitionIndexes } of topics) {
           for (const index of partitionIndexes) {
             const partitionName = `${name}-${index}`
-            yield [`${producerId} ${partitionName}`, `${partitionName}: transaction of producer ${producerId} ${end}`]
+            yield [
+              `${producerId} ${partitionName}`,
+              `${partitionName}: transaction of producer ${producerId} ${outcome}`
+            ]
           }
         }
       }
@@ -322,7 +325,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
       }
     }
   ),
-  audited(
+  auditedApi(
     offsetDeleteApi,
     function* ({ groupId, topics }) {
       for (const { name, partitions } of topics) {
@@ -333,7 +336,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ topics }) => partitionResults(topics)
   ),
-  audited(
+  auditedApi(
     alterShareGroupOffsetsApi,
     function* ({ groupId, topics }) {
       for (const { topicName, partitions } of topics) {
@@ -345,28 +348,28 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ responses }) => partitionResults(responses.map(({ topicName, partitions }) => ({ name: topicName, partitions })))
   ),
-  audited(
+  auditedApi(
     deleteShareGroupOffsetsApi,
     ({ groupId, topics }) =>
       topics.map(({ topicName }) => [topicName, `share group ${groupId}: offsets of ${topicName} deleted`]),
     ({ responses }) => responses.map(({ topicName, errorCode }) => [topicName, errorCode])
   ),
-  audited(
+  auditedApi(
     deleteGroupsApi,
     ({ groupsNames }) => groupsNames.map(name => [name, `group ${name}: deleted`]),
     ({ results }) => results.map(({ groupId, errorCode }) => [groupId, errorCode])
   ),
-  audited(updateFeaturesApi, ({ featureUpdates }) =>
+  auditedApi(updateFeaturesApi, ({ featureUpdates }) =>
     featureUpdates.map(({ feature, maxVersionLevel }) => [feature, `${feature}=${maxVersionLevel}`])
   ),
-  audited(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
-  audited(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
-  audited(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),
+  auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
+  auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
+  auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),
   // ExportMetadata changes nothing, but discloses credentials.
-  audited(exportMetadataApi, ({ includeRecords }) => [
+  auditedApi(exportMetadataApi, ({ includeRecords }) => [
     [0, includeRecords ? 'backup: all metadata, with secrets' : 'backup: topics and leaders']
   ]),
-  audited(holdCommitsApi, ({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])
+  auditedApi(holdCommitsApi, ({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])
 ])
 
 /** Appends the error name to the description of a rejected change. */

@@ -36,14 +36,14 @@ const SOFTWARE_MAX = 100
 
 export class RequestLines {
   readonly #log: Log
-  readonly #repeated: RepeatedLines
+  readonly #repeatedLines: RepeatedLines
 
   /** The client software whose trailing bytes have already been logged. */
   readonly #loggedSoftware = new Set<string>()
 
   constructor(log: Log, repeated: RepeatedLines) {
     this.#log = log
-    this.#repeated = repeated
+    this.#repeatedLines = repeated
   }
 
   /** Whether every request is logged. */
@@ -51,8 +51,8 @@ export class RequestLines {
     return this.#log.isEnabled('debug')
   }
 
-  all(completed: CompletedRequest): void {
-    this.#log.debug('request', { event: 'request', ...fieldsOf(completed) })
+  all(request: CompletedRequest): void {
+    this.#log.debug('request', { event: 'request', ...fieldsOf(request) })
   }
 
   /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
@@ -64,21 +64,28 @@ export class RequestLines {
     this.#log.info('a client sends trailing bytes after its requests; they are ignored', fields)
   }
 
-  slow(completed: CompletedRequest): void {
-    const fields = { event: 'slow_request', ...fieldsOf(completed) }
-    this.#repeated.write('slow', { log: this.#log, level: 'warn', message: 'slow request', fields })
+  slow(request: CompletedRequest): void {
+    const fields = { event: 'slow_request', ...fieldsOf(request) }
+    this.#repeatedLines.write('slow', { log: this.#log, level: 'warn', message: 'slow request', fields })
   }
 
-  failed(completed: CompletedRequest): void {
-    const level: LogLevel = TRANSIENT_ERRORS.has(completed.error ?? '') ? 'warn' : 'error'
-    const fields = { event: 'request_failed', ...fieldsOf(completed) }
-    this.#repeated.write('failed', { log: this.#log, level, message: 'a request failed with a server error', fields })
+  failed(request: CompletedRequest): void {
+    const level: LogLevel = TRANSIENT_ERRORS.has(request.error ?? '') ? 'warn' : 'error'
+    const fields = { event: 'request_failed', ...fieldsOf(request) }
+    this.#repeatedLines.write('failed', {
+      log: this.#log,
+      level,
+      message: 'a request failed with a server error',
+      fields
+    })
   }
 }
 
 function fieldsOf({ apiName, track, subject, phases, activeMs, error, traceId }: CompletedRequest) {
   const { topic, partition, groupId } = subject
-  const took = Object.fromEntries(phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, rounded(endMs - startMs)]))
+  const phaseDurations = Object.fromEntries(
+    phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, rounded(endMs - startMs)])
+  )
   return {
     request_id: `${track.session.connectionId}-${track.correlationId}`,
     api: apiName,
@@ -92,7 +99,7 @@ function fieldsOf({ apiName, track, subject, phases, activeMs, error, traceId }:
     duration_ms: rounded(activeMs),
     request_bytes: track.requestBytes,
     response_bytes: track.responseBytes,
-    ...took,
+    ...phaseDurations,
     ...(traceId === null ? {} : { trace_id: traceId })
   }
 }

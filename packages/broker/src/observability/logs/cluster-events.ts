@@ -15,11 +15,14 @@ interface PartitionEvent {
   readonly summary: (partitions: string, brokers: string) => string
 }
 
-const OFFLINE: PartitionEvent = {
+const WENT_OFFLINE: PartitionEvent = {
   event: 'partitions_offline',
   summary: partitions => `${partitions} went offline: no eligible replica can become the leader`
 }
-const ONLINE: PartitionEvent = { event: 'partitions_online', summary: partitions => `${partitions} came back online` }
+const CAME_ONLINE: PartitionEvent = {
+  event: 'partitions_online',
+  summary: partitions => `${partitions} came back online`
+}
 const LEADER_CHANGED: PartitionEvent = {
   event: 'partition_leaders_changed',
   summary: (partitions, brokers) => `leadership of ${partitions} moved to ${brokers}`
@@ -40,14 +43,14 @@ interface Aggregate {
   isFailure: boolean
 }
 
-/** Every broker logs the whole cluster, so the log of any survivor is complete. */
+/** Every broker logs the events of the whole cluster, so the log of any surviving broker is complete. */
 export class ClusterEventLog {
   readonly #log: Log
   readonly #clock: Clock
   readonly #image: MetadataImage
   readonly #topics = new Map<string, TopicImage>()
   #brokers: ReadonlyMap<number, RegisteredBroker>
-  readonly #pending = new Map<PartitionEvent, Aggregate>()
+  readonly #pendingEvents = new Map<PartitionEvent, Aggregate>()
   #timer: Timer | null = null
   #windowMs = WINDOW_MS_MIN
   #flushedMs = Number.NEGATIVE_INFINITY
@@ -70,7 +73,7 @@ export class ClusterEventLog {
     this.#compareBrokers()
     this.#checkVersion()
     for (const name of topicNames) this.#compareTopic(name)
-    if (this.#pending.size === 0 || this.#timer !== null) return
+    if (this.#pendingEvents.size === 0 || this.#timer !== null) return
     const isContinuing = this.#clock.monotonicMs() - this.#flushedMs < this.#windowMs
     this.#windowMs = isContinuing ? Math.min(this.#windowMs * 2, WINDOW_MS_MAX) : WINDOW_MS_MIN
     this.#timer = this.#clock.after(this.#windowMs, () => this.#flush())
@@ -91,22 +94,22 @@ export class ClusterEventLog {
   }
 
   #compareBrokers(): void {
-    const previous = this.#brokers
+    const previousBrokers = this.#brokers
     const { brokers } = this.#image
     this.#brokers = new Map(brokers)
-    for (const broker of brokers.values()) this.#compareBroker(previous.get(broker.nodeId), broker)
-    for (const nodeId of previous.keys()) {
+    for (const broker of brokers.values()) this.#compareBroker(previousBrokers.get(broker.nodeId), broker)
+    for (const nodeId of previousBrokers.keys()) {
       if (brokers.has(nodeId)) continue
       this.#log.info(`broker ${nodeId} was unregistered`, { event: 'broker_unregistered', node_id: nodeId })
     }
   }
 
-  #compareBroker(before: RegisteredBroker | undefined, now: RegisteredBroker): void {
-    const name = `broker ${now.nodeId}`
-    const fields = { node_id: now.nodeId, broker_epoch: now.epoch }
-    const hasRegistered = before?.epoch !== now.epoch
-    if (before !== undefined && isLive(before) && (hasRegistered || !isLive(now))) {
-      if (now.isStopping) {
+  #compareBroker(before: RegisteredBroker | undefined, after: RegisteredBroker): void {
+    const name = `broker ${after.nodeId}`
+    const fields = { node_id: after.nodeId, broker_epoch: after.epoch }
+    const hasRegistered = before?.epoch !== after.epoch
+    if (before !== undefined && isLive(before) && (hasRegistered || !isLive(after))) {
+      if (after.isStopping) {
         this.#log.info(`${name} began a controlled shutdown`, { event: 'broker_controlled_shutdown', ...fields })
       } else {
         const cause = hasRegistered ? 'restarted without a controlled shutdown' : 'has exited or is unreachable'
@@ -114,43 +117,43 @@ export class ClusterEventLog {
       }
     }
     if (hasRegistered) this.#log.info(`${name} registered`, { event: 'broker_registered', ...fields })
-    if (isLive(now) && (before === undefined || hasRegistered || !isLive(before))) {
+    if (isLive(after) && (before === undefined || hasRegistered || !isLive(before))) {
       this.#log.info(`${name} is live and was unfenced`, { event: 'broker_unfenced', ...fields })
     }
   }
 
   #compareTopic(name: string): void {
     const before = this.#topics.get(name)
-    const now = this.#image.topicByName(name)
-    if (now === undefined) this.#topics.delete(name)
-    else this.#topics.set(name, now)
-    if (now === undefined || before?.id !== now.id) return
+    const after = this.#image.topicByName(name)
+    if (after === undefined) this.#topics.delete(name)
+    else this.#topics.set(name, after)
+    if (after === undefined || before?.id !== after.id) return
     for (const previous of before.partitions) {
-      const current = now.partitions[previous.index]
+      const current = after.partitions[previous.index]
       if (current === undefined || current === previous) continue
       this.#comparePartition(`${name}-${current.index}`, previous, current)
     }
   }
 
-  #comparePartition(name: string, before: PartitionImage, now: PartitionImage): void {
-    if (now.leader === -1 && before.leader !== -1) this.#add(OFFLINE, name, before.leader).isFailure = true
-    else if (now.leader !== before.leader) {
-      this.#add(before.leader === -1 ? ONLINE : LEADER_CHANGED, name, now.leader)
+  #comparePartition(name: string, before: PartitionImage, after: PartitionImage): void {
+    if (after.leader === -1 && before.leader !== -1) this.#add(WENT_OFFLINE, name, before.leader).isFailure = true
+    else if (after.leader !== before.leader) {
+      this.#add(before.leader === -1 ? CAME_ONLINE : LEADER_CHANGED, name, after.leader)
     }
     for (const nodeId of before.isr) {
       // A replica that a reassignment removes has not fallen behind.
-      if (now.isr.includes(nodeId) || !now.replicas.includes(nodeId)) continue
+      if (after.isr.includes(nodeId) || !after.replicas.includes(nodeId)) continue
       const shrink = this.#add(ISR_SHRUNK, name, nodeId)
       shrink.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
     }
-    for (const nodeId of now.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
+    for (const nodeId of after.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
   }
 
   #add(event: PartitionEvent, partition: string, nodeId: number): Aggregate {
-    const aggregate = this.#pending.get(event) ?? { partitions: new Set(), brokers: new Set(), isFailure: false }
+    const aggregate = this.#pendingEvents.get(event) ?? { partitions: new Set(), brokers: new Set(), isFailure: false }
     // The event that happened last is logged last.
-    this.#pending.delete(event)
-    this.#pending.set(event, aggregate)
+    this.#pendingEvents.delete(event)
+    this.#pendingEvents.set(event, aggregate)
     aggregate.partitions.add(partition)
     aggregate.brokers.add(nodeId)
     return aggregate
@@ -159,13 +162,13 @@ export class ClusterEventLog {
   #flush(): void {
     this.#timer = null
     this.#flushedMs = this.#clock.monotonicMs()
-    if (this.#pending.size === 0) return
+    if (this.#pendingEvents.size === 0) return
     const totals = this.#totals()
-    for (const [kind, { partitions, brokers, isFailure }] of this.#pending) {
+    for (const [kind, { partitions, brokers, isFailure }] of this.#pendingEvents) {
       const ids = [...brokers].sort((a, b) => a - b)
       const count = partitions.size === 1 ? '1 partition' : `${partitions.size} partitions`
       const message = kind.summary(count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
-      const level = isFailure ? (kind === OFFLINE ? 'error' : 'warn') : 'info'
+      const level = isFailure ? (kind === WENT_OFFLINE ? 'error' : 'warn') : 'info'
       const examples = [...partitions].slice(0, EXAMPLES_MAX).join(',')
       this.#log.write(level, message, {
         event: kind.event,
@@ -175,7 +178,7 @@ export class ClusterEventLog {
         ...totals
       })
     }
-    this.#pending.clear()
+    this.#pendingEvents.clear()
   }
 
   /** The state at the end of the window, in which a partition may have changed several times. */
@@ -205,31 +208,31 @@ interface TopicState {
 /** Logs created, deleted and changed topics. No rate limit is needed, as each line costs a durable metadata record. */
 export class TopicLines {
   readonly #log: Log
-  readonly #previous = new Map<string, TopicState>()
+  readonly #previousStates = new Map<string, TopicState>()
 
   /** Topics that already exist in `image` are not logged. */
   constructor(log: Log, image: MetadataImage) {
     this.#log = log
-    for (const topic of image.topics()) this.#previous.set(topic.name, stateOf(topic))
+    for (const topic of image.topics()) this.#previousStates.set(topic.name, stateOf(topic))
   }
 
   /** Called after each metadata change, with the names of the topics that it affected. */
   changed(names: Iterable<string>, image: MetadataImage): void {
-    for (const name of names) this.#changed(name, this.#previous.get(name), image.topicByName(name))
+    for (const name of names) this.#logChanges(name, this.#previousStates.get(name), image.topicByName(name))
   }
 
-  #changed(name: string, before: TopicState | undefined, topic: TopicImage | undefined): void {
-    if (topic === undefined) this.#previous.delete(name)
-    else this.#previous.set(name, stateOf(topic))
+  #logChanges(name: string, before: TopicState | undefined, topic: TopicImage | undefined): void {
+    if (topic === undefined) this.#previousStates.delete(name)
+    else this.#previousStates.set(name, stateOf(topic))
     // One metadata change can delete a topic and recreate it.
-    const isSame = before?.id === topic?.id
-    if (before !== undefined && !isSame) {
+    const isSameTopic = before?.id === topic?.id
+    if (before !== undefined && !isSameTopic) {
       this.#log.info('topic deleted', { event: 'topic_deleted', topic: name, topic_id: before.id })
     }
     if (topic === undefined) return
     const partitions = topic.partitions.length
     const fields = { topic: name, topic_id: topic.id, partitions }
-    if (!isSame || before === undefined) {
+    if (!isSameTopic || before === undefined) {
       const replicas = topic.partitions[0]?.replicas.length ?? 0
       this.#log.info('topic created', { event: 'topic_created', ...fields, replication_factor: replicas })
       return
@@ -248,10 +251,10 @@ function stateOf({ id, partitions, configs }: TopicImage): TopicState {
   return { id, partitions: partitions.length, configs }
 }
 
-function changedNames(before: ReadonlyMap<string, string>, now: ReadonlyMap<string, string>): readonly string[] {
-  if (before === now) return []
-  const names = new Set([...before.keys(), ...now.keys()])
-  return [...names].filter(name => before.get(name) !== now.get(name)).sort()
+function changedNames(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): readonly string[] {
+  if (before === after) return []
+  const names = new Set([...before.keys(), ...after.keys()])
+  return [...names].filter(name => before.get(name) !== after.get(name)).sort()
 }
 
 export function metadataChangeLog(log: Log, clock: Clock, image: MetadataImage): MetadataChangeLog {

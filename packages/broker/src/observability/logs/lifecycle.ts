@@ -18,21 +18,21 @@ export class LifecycleLines {
     this.#createdMs = clock.monotonicMs()
   }
 
-  started(at: {
+  started(addresses: {
     readonly kafka: readonly string[]
     readonly admin: string | null
     readonly logDirs: readonly string[]
   }): void {
     const nowMs = this.#clock.monotonicMs()
     this.#startedMs = nowMs
-    const where = {
-      kafka: at.kafka.join(','),
-      admin: at.admin ?? 'none',
-      log_dirs: at.logDirs.map(path => resolve(path)).join(','),
+    const fields = {
+      kafka: addresses.kafka.join(','),
+      admin: addresses.admin ?? 'none',
+      log_dirs: addresses.logDirs.map(path => resolve(path)).join(','),
       pid: process.pid,
       node_version: process.version
     }
-    this.#log.info('broker started', { event: 'broker_started', took_ms: rounded(nowMs - this.#createdMs), ...where })
+    this.#log.info('broker started', { event: 'broker_started', took_ms: rounded(nowMs - this.#createdMs), ...fields })
   }
 
   notStarted(error: Error): void {
@@ -69,19 +69,19 @@ type MembershipEvents = Pick<
 export function membershipLines(log: Log, listen: string): MembershipEvents {
   return {
     onPortTaken: (error, isNeeded) => {
-      const what = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
-      const message = `the inter-broker port ${listen} is in use by another program: ${what}`
+      const detail = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
+      const message = `the inter-broker port ${listen} is in use by another program: ${detail}`
       log.info(message, { event: 'cluster_port_taken', ...(error && { err: error }) })
     },
-    onWaiting(others) {
-      const needed = 'a majority of the voters must be running'
-      const ids = others.map(({ nodeId }) => nodeId).join(', ')
-      const lost = others.map(({ directoryId }) => directoryId).join(',')
-      const remedy = `Start broker ${ids}; if the others are permanently lost, add --set cluster.voters.lost=${lost} here`
-      const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
-      log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
+    onWaiting(otherVoters) {
+      const requirement = 'a majority of the voters must be running'
+      const ids = otherVoters.map(({ nodeId }) => nodeId).join(', ')
+      const directoryIds = otherVoters.map(({ directoryId }) => directoryId).join(',')
+      const remedy = `Start broker ${ids}; if the others are permanently lost, add --set cluster.voters.lost=${directoryIds} here`
+      const detail = `${requirement}${otherVoters.length === 0 ? '' : `. ${remedy}`}`
+      log.info(`waiting for the cluster: the metadata quorum has no leader; ${detail}`, { event: 'cluster_awaited' })
     },
-    onSlowStep: what => log.info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
+    onSlowStep: detail => log.info(`waiting for the cluster: ${detail}`, { event: 'cluster_awaited' }),
     onQuorumLost() {
       const message =
         'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'

@@ -51,6 +51,6 @@ const TEXT_LENGTH_MAX = 256
 
 /** Sanitizes a client-supplied string for logs and terminals: replaces control characters and limits the length. */
 export function clientText(text: string, lengthMax = TEXT_LENGTH_MAX): string {
-  const cut = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
-  return cut.replace(/\p{Cc}|\p{Bidi_Control}/gu, '\u{fffd}')
+  const truncatedText = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
+  return truncatedText.replace(/\p{Cc}|\p{Bidi_Control}/gu, '\u{fffd}')
 }

@@ -6,7 +6,7 @@ import { clientText, LOG_LEVELS, type Log, type LogControl, type LogFields, type
 /** Long enough for any useful stack trace, but a single field must not fill the disk. */
 const FIELD_LENGTH_MAX = 8_192
 const LOGGER_LEVELS_MAX = 100
-const RANKS: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3, fatal: 4 }
+const LEVEL_RANKS: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3, fatal: 4 }
 
 /** The text formats are meant for a terminal. */
 export type LogFormat = 'json' | 'text' | 'coloured text'
@@ -122,12 +122,12 @@ class PinoLog implements Log {
       this.#version = levels.version
       this.#threshold = levels.thresholdOf(this.#name)
     }
-    return RANKS[level] >= this.#threshold
+    return LEVEL_RANKS[level] >= this.#threshold
   }
 
   write(level: LogLevel, message: string, fields: LogFields = {}): void {
     if (!this.isEnabled(level)) return
-    this.#sink.logger[level]({ logger: this.#name, ...shorten(fields) }, message)
+    this.#sink.logger[level]({ logger: this.#name, ...truncateFields(fields) }, message)
     this.#sink.onLine(level)
   }
 
@@ -156,17 +156,17 @@ class PinoLog implements Log {
   }
 }
 
-function shorten(fields: LogFields): Record<string, unknown> {
-  const short: Record<string, unknown> = {}
+function truncateFields(fields: LogFields): Record<string, unknown> {
+  const truncatedFields: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(fields)) {
-    short[name] =
+    truncatedFields[name] =
       typeof value === 'string' && value.length > FIELD_LENGTH_MAX ? `${value.slice(0, FIELD_LENGTH_MAX)}…` : value
   }
-  return short
+  return truncatedFields
 }
 
 /** Fields that are not printed as name=value: they are constant, shown elsewhere, or useful only to machines. */
-const HIDDEN: ReadonlySet<string> = new Set([
+const HIDDEN_FIELDS: ReadonlySet<string> = new Set([
   'level',
   'timestamp',
   'service',
@@ -203,7 +203,7 @@ export function textLine(json: string, isColoured: boolean): string {
   const paint = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
   const level = String(line['level'])
   const fields = Object.entries(line)
-    .filter(([name, value]) => !HIDDEN.has(name) && value !== '' && value !== null)
+    .filter(([name, value]) => !HIDDEN_FIELDS.has(name) && value !== '' && value !== null)
     .map(([name, value]) => `${name}=${valueText(value)}`)
   const parts = [
     paint(localTime(String(line['timestamp'])), DIM),

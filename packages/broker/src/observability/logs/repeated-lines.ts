@@ -46,13 +46,13 @@ export class RepeatedLines {
   remind(key: string, line: RepeatedLine): boolean {
     if (!line.log.isEnabled(line.level)) return false
     const nowMs = this.#clock.monotonicMs()
-    const known = this.#reminders.get(key)
-    if (known !== undefined && nowMs < known.untilMs) {
-      known.suppressed++
+    const reminder = this.#reminders.get(key)
+    if (reminder !== undefined && nowMs < reminder.untilMs) {
+      reminder.suppressed++
       this.#onSuppressed()
       return false
     }
-    const suppressed = known?.suppressed ?? 0
+    const suppressed = reminder?.suppressed ?? 0
     this.#siteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
     // Deleting the key first keeps the map ordered by age, so that the oldest key is evicted.
     this.#reminders.delete(key)
@@ -69,17 +69,17 @@ export class RepeatedLines {
 
   #siteOf(key: string): CallSite {
     const name = key.split(' ', 1)[0] ?? key
-    const known = this.#sites.get(name)
-    if (known !== undefined) return known
+    const existingSite = this.#sites.get(name)
+    if (existingSite !== undefined) return existingSite
     const site = new CallSite(this.#clock, this.#onSuppressed)
     this.#sites.set(name, site)
     return site
   }
 
   #dropOldest(): void {
-    const [oldest] = this.#reminders
-    if (oldest === undefined) return
-    const [key, { line, suppressed }] = oldest
+    const [oldestEntry] = this.#reminders
+    if (oldestEntry === undefined) return
+    const [key, { line, suppressed }] = oldestEntry
     this.#reminders.delete(key)
     if (suppressed > 0) writeSuppressed(line, suppressed)
   }
@@ -94,10 +94,10 @@ interface Reminder {
 class CallSite {
   readonly #clock: Clock
   readonly #onSuppressed: () => void
-  #secondMs = Number.NEGATIVE_INFINITY
-  #written = 0
-  #suppressed = 0
-  #last: RepeatedLine | null = null
+  #windowStartMs = Number.NEGATIVE_INFINITY
+  #writtenCount = 0
+  #suppressedCount = 0
+  #lastSuppressedLine: RepeatedLine | null = null
   #timer: Timer | null = null
 
   constructor(clock: Clock, onSuppressed: () => void) {
@@ -107,27 +107,27 @@ class CallSite {
 
   write(line: RepeatedLine): void {
     const nowMs = this.#clock.monotonicMs()
-    if (nowMs - this.#secondMs >= SECOND_MS) {
+    if (nowMs - this.#windowStartMs >= SECOND_MS) {
       this.flush()
-      this.#secondMs = nowMs
-      this.#written = 0
+      this.#windowStartMs = nowMs
+      this.#writtenCount = 0
     }
-    if (this.#written < LINES_PER_SECOND) {
-      this.#written++
+    if (this.#writtenCount < LINES_PER_SECOND) {
+      this.#writtenCount++
       return line.log.write(line.level, line.message, line.fields)
     }
-    this.#suppressed += 1 + Number(line.fields?.['suppressed'] ?? 0)
-    this.#last = line
+    this.#suppressedCount += 1 + Number(line.fields?.['suppressed'] ?? 0)
+    this.#lastSuppressedLine = line
     this.#onSuppressed()
-    this.#timer ??= this.#clock.after(this.#secondMs + SECOND_MS - nowMs, () => this.flush())
+    this.#timer ??= this.#clock.after(this.#windowStartMs + SECOND_MS - nowMs, () => this.flush())
   }
 
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    if (this.#last !== null) writeSuppressed(this.#last, this.#suppressed)
-    this.#last = null
-    this.#suppressed = 0
+    if (this.#lastSuppressedLine !== null) writeSuppressed(this.#lastSuppressedLine, this.#suppressedCount)
+    this.#lastSuppressedLine = null
+    this.#suppressedCount = 0
   }
 }
 

@@ -9,9 +9,9 @@ import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
 const SAME_CA_HINT = 'give all brokers the same cluster.ssl.ca.location and cluster.ssl.ca.key.location'
-const RESYNCED =
+const RESYNC_MESSAGE =
   'the follower cannot resume from its log after compaction or an unclean election, and resyncs from the leader'
-const COPY_RESTARTED =
+const COPY_RESTART_MESSAGE =
   'the follower starts its copy of a compacted partition again, because a restart or a new leader epoch interrupted it, and ' +
   'the leader may lack tombstones for the records copied so far. Until the replica is in the ISR, avoid restarts, ' +
   'reassignments and leader elections of the partition; a higher follower.replication.throttled.rate shortens the copy'
@@ -19,8 +19,8 @@ const COPY_RESTARTED =
 /** Logs failed inter-broker TLS handshakes. Without this line, the quorum would lack a leader for no visible reason. */
 export function peerLines(log: Log, repeated: RepeatedLines) {
   return (peer: string, error: NodeJS.ErrnoException): void => {
-    const why = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it does not use TLS' : error.message
-    const message = `cannot connect to the broker at ${peer}: ${why}; ${SAME_CA_HINT}`
+    const reason = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it does not use TLS' : error.message
+    const message = `cannot connect to the broker at ${peer}: ${reason}; ${SAME_CA_HINT}`
     const fields = { event: 'peer_refused', peer, ...(error.code !== undefined && { code: error.code }) }
     repeated.remind(`peers ${peer} ${error.code}`, { log, level: 'warn', message, fields })
   }
@@ -35,7 +35,7 @@ export function uncleanElectionLines(log: Log, repeated: RepeatedLines) {
   }
 }
 
-/** Logs partition changes that the controller rejected. Commands check their own input, so each one is a bug. */
+/** Logs partition changes that violate an invariant. Commands validate their input, so a violation is a bug. */
 export function violationLines(log: Log, repeated: RepeatedLines) {
   return (command: ControllerEvent, { topic, partition, reason }: Violation): void => {
     const fields = { event: 'partition_change_rejected', command, topic, partition }
@@ -60,7 +60,9 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
     },
     resynced(replica, logEndOffset) {
       const fields = { event: 'replica_resynced', ...partitionFields(replica), log_end_offset: logEndOffset }
-      const [key, message] = replica.isBelowPurgedOffset ? ['copy restarted', COPY_RESTARTED] : ['resynced', RESYNCED]
+      const [key, message] = replica.isBelowPurgedOffset
+        ? ['copy restarted', COPY_RESTART_MESSAGE]
+        : ['resynced', RESYNC_MESSAGE]
       repeated.write(key, { log, level: 'warn', message, fields })
     },
     saved(replica, fromOffset, directory) {
@@ -108,7 +110,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const remedy = hasOtherIsrMember
         ? 'its files are quarantined and it resyncs from another replica; check the disk'
         : 'no other replica is in the ISR, so it is left unchanged; check the disk and start any stopped replica'
-      // Also if `hasOtherIsrMember`: the other ISR member may be corrupt too, and leave the ISR first.
+      // This advice applies even with another ISR member, which may be corrupt too and leave the ISR first.
       const lastResort =
         'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
       log.error(`a replica is corrupt: ${remedy}. ${lastResort}`, fields)

@@ -70,9 +70,9 @@ function collectRecovery(cells: Cells, view: BrokerView): void {
 function collectStorage(cells: Cells, directories: readonly LogDirectoryView[]): void {
   let usedBytes = 0
   const availableByDevice = new Map<string, number>()
-  for (const { path, usedBytes: used, space, error } of directories) {
-    usedBytes += used
-    cells.logDirectoryUsed.child(path).set(used)
+  for (const { path, usedBytes: directoryBytes, space, error } of directories) {
+    usedBytes += directoryBytes
+    cells.logDirectoryUsed.child(path).set(directoryBytes)
     cells.logDirectoryOffline.child(path).set(error === null ? 0 : 1)
     if (space === null) continue
     availableByDevice.set(space.device, space.availableBytes)
@@ -112,12 +112,12 @@ export interface LimitSources {
 export function bindLimits(metrics: BrokerMetrics, { settings, pools }: LimitSources): void {
   const { configValue, bufferPool } = metrics.cells
   const limits = LIMITS.map(name => ({ name, cell: configValue.child(name) }))
-  const [taken, idle] = [bufferPool.child('taken'), bufferPool.child('idle')]
+  const [takenGauge, idleGauge] = [bufferPool.child('taken'), bufferPool.child('idle')]
   metrics.beforeRender(() => {
     const values = settings()
     for (const { name, cell } of limits) cell.set(values[name])
-    taken.set(pools.reduce((sum, pool) => sum + pool.takenBytes, 0))
-    idle.set(pools.reduce((sum, pool) => sum + pool.idleBytes, 0))
+    takenGauge.set(pools.reduce((sum, pool) => sum + pool.takenBytes, 0))
+    idleGauge.set(pools.reduce((sum, pool) => sum + pool.idleBytes, 0))
   })
 }
 
