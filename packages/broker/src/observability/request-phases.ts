@@ -30,18 +30,18 @@ export function activeMsOf(
 
 export interface PhaseSpan {
   readonly phase: Phase
-  /** Both times are monotonic. */
+  /** The start and end of the phase, on the monotonic clock. */
   readonly startMs: number
   readonly endMs: number
 }
 
-/** The request's non-empty phases, in order. `sent` is null if there was no response. */
+/** The request's non-empty phases, in order. `sendTimes` is null if there was no response. */
 export function phasesOf(
   { arrivedMs, receivedMs, handledMs, parkedMs, readyMs }: TrackedRequest,
   completionPhase: Phase,
-  sent: { readonly flushedMs: number; readonly sentMs: number } | null
+  sendTimes: { readonly flushedMs: number; readonly sentMs: number } | null
 ): readonly PhaseSpan[] {
-  // A parked request, such as a long poll, waits first and does its remaining work afterwards.
+  // A delayed request, such as a long poll, waits first and does its remaining work afterwards.
   const resumedMs = handledMs + parkedMs
   const spans: PhaseSpan[] = [
     { phase: 'queue', startMs: arrivedMs, endMs: receivedMs },
@@ -49,9 +49,9 @@ export function phasesOf(
     { phase: 'remote', startMs: handledMs, endMs: resumedMs },
     { phase: completionPhase, startMs: resumedMs, endMs: readyMs }
   ]
-  if (sent !== null) {
-    spans.push({ phase: 'response_queue', startMs: readyMs, endMs: sent.flushedMs })
-    spans.push({ phase: 'send', startMs: sent.flushedMs, endMs: sent.sentMs })
+  if (sendTimes !== null) {
+    spans.push({ phase: 'response_queue', startMs: readyMs, endMs: sendTimes.flushedMs })
+    spans.push({ phase: 'send', startMs: sendTimes.flushedMs, endMs: sendTimes.sentMs })
   }
   return spans.filter(({ startMs, endMs }) => endMs > startMs)
 }

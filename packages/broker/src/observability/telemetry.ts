@@ -1,4 +1,4 @@
-// The dependencies that all code which reports metrics or writes log lines shares.
+// The shared dependencies for reporting metrics and writing log lines.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Log } from './logs/log.ts'
@@ -23,7 +23,7 @@ export function rounded(value: number): number {
 /** Creates a series for each label value in advance, so that Prometheus sees its first event as an increase. */
 export function seriesByLabel<const Value extends string, Cell>(
   values: readonly Value[],
-  child: (value: Value) => Cell
+  createSeries: (value: Value) => Cell
 ): Record<Value, Cell> {
-  return Object.fromEntries(values.map(value => [value, child(value)])) as Record<Value, Cell>
+  return Object.fromEntries(values.map(value => [value, createSeries(value)])) as Record<Value, Cell>
 }

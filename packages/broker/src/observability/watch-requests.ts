@@ -58,10 +58,10 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
   if (!metrics.isEnabled) return { probe: SILENT_REQUEST_PROBE, close: async () => {} }
   const { 'node.id': brokerId, environment, 'tracing.otlp.endpoint': endpoint } = limits()
   const spans = await openTracing({ ...options, endpoint, environment, brokerId, log: log.named('tracing') })
-  const names = new Map(apis.map(({ key, name }) => [key, name]))
+  const apiNames = new Map(apis.map(({ key, name }) => [key, name]))
   const traced = (track: TrackedRequest, root: TracedRoot): void => {
     const { cells } = metrics
-    const name = names.get(track.apiKey) ?? ''
+    const name = apiNames.get(track.apiKey) ?? ''
     const timeMs = options.clock.wallMs()
     const seconds = (track.readyMs - track.receivedMs) / 1000
     cells.requestDuration.child(apiLabel(name, isFromBroker(track))).setExemplar({ ...root, value: seconds, timeMs })
@@ -134,8 +134,8 @@ export class RequestReporter implements RequestProbe {
   readonly #options: RequestReporterOptions
   readonly #apis: Api[] = []
   readonly #sampler = new RatioSampler()
-  readonly #slow = new TraceRateLimit()
-  readonly #failed = new TraceRateLimit()
+  readonly #slowTraceLimit = new TraceRateLimit()
+  readonly #failedTraceLimit = new TraceRateLimit()
 
   constructor(options: RequestReporterOptions) {
     this.#options = options
@@ -162,13 +162,13 @@ export class RequestReporter implements RequestProbe {
   }
 
   /** Called before `finished` with the response's first error code and its first server error code, or 0. */
-  responseErrors(track: TrackedRequest, first: number, serverError: number): void {
+  responseErrors(track: TrackedRequest, firstError: number, serverError: number): void {
     const { spans, lines } = this.#options
     if (serverError === 0 && spans === null && !lines.logsEveryRequest) return
-    const note = this.#stateOf(track)
-    note.errorType = errorByCode(serverError === 0 ? first : serverError).name
-    if (serverError !== 0) note.error = note.errorType
-    track.note = note
+    const state = this.#stateOf(track)
+    state.errorType = errorByCode(serverError === 0 ? firstError : serverError).name
+    if (serverError !== 0) state.error = state.errorType
+    track.note = state
   }
 
   finished(track: TrackedRequest, response: object): void {
@@ -176,22 +176,22 @@ export class RequestReporter implements RequestProbe {
     const { completionPhase } = this.#apis[track.apiKey] as Api
     const isSlow = activeMsOf(track, completionPhase) > limits()['slow.request.ms']
     const isUnreported = spans === null && !isSlow && !(track.note instanceof RequestState) && !lines.logsEveryRequest
-    const note = isUnreported ? null : this.#stateOf(track)
-    track.note = note
-    if (note === null) return
-    note.isSlow = isSlow
-    if (!note.shouldTrace && !lines.logsEveryRequest) track.note = null
+    const state = isUnreported ? null : this.#stateOf(track)
+    track.note = state
+    if (state === null) return
+    state.isSlow = isSlow
+    if (!state.shouldTrace && !lines.logsEveryRequest) track.note = null
     else {
-      note.subject = withResponse(note.subject, response)
-      if (track.responseBytes === 0) this.#report(track, note, null)
+      state.subject = withResponse(state.subject, response)
+      if (track.responseBytes === 0) this.#report(track, state, null)
     }
   }
 
   /** The handler threw, so there is no response. */
   failed(track: TrackedRequest): void {
-    const note = this.#stateOf(track)
-    note.error = note.errorType = 'UNKNOWN_SERVER_ERROR'
-    this.#report(track, note, null)
+    const state = this.#stateOf(track)
+    state.error = state.errorType = 'UNKNOWN_SERVER_ERROR'
+    this.#report(track, state, null)
   }
 
   sent(track: TrackedRequest, flushedMs: number, sentMs: number): void {
@@ -203,33 +203,33 @@ export class RequestReporter implements RequestProbe {
     return new RequestState(false, note === null ? NO_SUBJECT : namesOf(note, this.#options.topicNames))
   }
 
-  #report(track: TrackedRequest, note: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
+  #report(track: TrackedRequest, state: RequestState, sent: { flushedMs: number; sentMs: number } | null): void {
     const { lines } = this.#options
     const { name, completionPhase } = this.#apis[track.apiKey] as Api
-    const { subject, error, errorType } = note
+    const { subject, error, errorType } = state
     const phases = phasesOf(track, completionPhase, sent)
-    const traceId = note.shouldTrace ? this.#trace(track, note, phases) : null
+    const traceId = state.shouldTrace ? this.#trace(track, state, phases) : null
     const activeMs = activeMsOf(track, completionPhase)
-    const completed = { apiName: name, track, subject, phases, activeMs, error: errorType, traceId }
-    if (note.isSlow) lines.slow(completed)
-    if (error !== null) lines.failed(completed)
-    if (lines.logsEveryRequest) lines.all(completed)
+    const completedRequest = { apiName: name, track, subject, phases, activeMs, error: errorType, traceId }
+    if (state.isSlow) lines.slow(completedRequest)
+    if (error !== null) lines.failed(completedRequest)
+    if (lines.logsEveryRequest) lines.all(completedRequest)
   }
 
   /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */
-  #trace(track: TrackedRequest, note: RequestState, phases: readonly PhaseSpan[]): string | null {
+  #trace(track: TrackedRequest, state: RequestState, phases: readonly PhaseSpan[]): string | null {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
     const { name } = this.#apis[track.apiKey] as Api
-    const { subject, error, errorType } = note
+    const { subject, error, errorType } = state
     const specs = spansOf({ apiName: name, track, subject, phases, error, errorType })
-    const budget = note.error === null ? this.#slow : this.#failed
-    if (!note.isSampled && !budget.admits(Math.max(track.receivedMs, track.readyMs))) {
+    const rateLimit = state.error === null ? this.#slowTraceLimit : this.#failedTraceLimit
+    if (!state.isSampled && !rateLimit.admits(Math.max(track.receivedMs, track.readyMs))) {
       spans.countSkipped(specs.length)
       return null
     }
-    const traceId = hex(prng, 16)
-    const spanIds = specs.map(() => hex(prng, 8))
+    const traceId = randomHexId(prng, 16)
+    const spanIds = specs.map(() => randomHexId(prng, 8))
     // Logs and exemplars must not refer to a dropped trace.
     if (!spans.emit(specs, { traceId, spanIds })) return null
     traced(track, { traceId, spanId: spanIds[0] ?? '' })
@@ -248,26 +248,26 @@ export function combineProbes(first: RequestProbe, second: RequestProbe): Reques
       first.rejected(reason)
       second.rejected(reason)
     },
-    started(track, request) {
-      first.started(track, request)
-      second.started(track, request)
+    started(trackedRequest, request) {
+      first.started(trackedRequest, request)
+      second.started(trackedRequest, request)
     },
-    finished(track, response) {
-      first.finished(track, response)
-      second.finished(track, response)
+    finished(trackedRequest, response) {
+      first.finished(trackedRequest, response)
+      second.finished(trackedRequest, response)
     },
-    failed(track) {
-      first.failed(track)
-      second.failed(track)
+    failed(trackedRequest) {
+      first.failed(trackedRequest)
+      second.failed(trackedRequest)
     },
-    sent(track, flushedMs, sentMs) {
-      first.sent(track, flushedMs, sentMs)
-      second.sent(track, flushedMs, sentMs)
+    sent(trackedRequest, flushedMs, sentMs) {
+      first.sent(trackedRequest, flushedMs, sentMs)
+      second.sent(trackedRequest, flushedMs, sentMs)
     }
   }
 }
 
-function hex(prng: Prng, byteCount: number): string {
+function randomHexId(prng: Prng, byteCount: number): string {
   for (;;) {
     const text = Buffer.from(prng.bytes(byteCount)).toString('hex')
     if (!/^0+$/.test(text)) return text

@@ -29,33 +29,33 @@ import { InFlightLimit, type Router } from './router.ts'
 /** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
 const READ_TIMEOUT_MS = 12_000
 export const WRITE_TIMEOUT_MS = 15_000
-/** A write also waits for an election that compares logs. */
+/** How long a write retries while the partition is leaderless, as it is while the controller compares logs. */
 export const WRITE_LEADERLESS_MS = 2_000
 /** The limit of reads, and separately of appends, in flight to one peer. */
 const PEER_REQUESTS_MAX = 4
 
-type Topics = Pick<MetadataImage, 'topicByName'>
+type TopicLookup = Pick<MetadataImage, 'topicByName'>
 
 export interface ClusterAccessOptions {
   readonly nodeId: number
-  readonly image: Topics
+  readonly image: TopicLookup
   readonly router: Router
   readonly peer: (brokerId: number) => PeerCall
 }
 
 export class ClusterReader implements PartitionReader {
   readonly #options: ClusterAccessOptions
-  readonly #local: PartitionReader
+  readonly #localReader: PartitionReader
   readonly #partitions: Pick<ReplicaManager, 'followerReader'>
   readonly #limitOf: ReturnType<typeof peerLimits>
 
   constructor(
     options: ClusterAccessOptions,
-    local: PartitionReader,
+    localReader: PartitionReader,
     partitions: Pick<ReplicaManager, 'followerReader'>
   ) {
     this.#options = options
-    this.#local = local
+    this.#localReader = localReader
     this.#partitions = partitions
     this.#limitOf = peerLimits(options.nodeId)
   }
@@ -68,8 +68,12 @@ export class ClusterReader implements PartitionReader {
       { locate: partition => leaderOf(image, topic, partition), timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS },
       (brokerId, partitions) => this.#forBroker(brokerId).offsets({ topic, partitions, timestamp })
     )
-    return outcomes.map((outcome, at) => {
-      const follower = this.#fallback(outcome, { topic, partition: request.partitions[at] as number }, options)
+    return outcomes.map((outcome, index) => {
+      const follower = this.#fallbackReplica(
+        outcome,
+        { topic, partition: request.partitions[index] as number },
+        options
+      )
       return follower === null ? outcome : replicaOffsets(follower.replica, timestamp)
     })
   }
@@ -81,18 +85,18 @@ export class ClusterReader implements PartitionReader {
     try {
       return await router.one(route, brokerId => this.#forBroker(brokerId).read(request))
     } catch (error) {
-      const follower = this.#fallback(error, request, options)
+      const follower = this.#fallbackReplica(error, request, options)
       if (follower === null) throw error
       return readReplica(follower.replica, follower.leaderEpoch, request)
     }
   }
 
   #forBroker(brokerId: number): PartitionReader {
-    return brokerId === this.#options.nodeId ? this.#local : peerAccess(this.#options.peer(brokerId))
+    return brokerId === this.#options.nodeId ? this.#localReader : peerAccess(this.#options.peer(brokerId))
   }
 
   /** The local replica to read if the leader runs an older release. It must be in the ISR, or it may lack records. */
-  #fallback(
+  #fallbackReplica(
     outcome: unknown,
     { topic, partition }: Pick<ReadRequest, 'topic' | 'partition'>,
     { allowsFollower = false }: ReadOptions
@@ -108,12 +112,12 @@ export class ClusterReader implements PartitionReader {
 
 export class ClusterWriter implements PartitionWriter {
   readonly #options: ClusterAccessOptions
-  readonly #local: PartitionWriter
+  readonly #localWriter: PartitionWriter
   readonly #limitOf: ReturnType<typeof peerLimits>
 
-  constructor(options: ClusterAccessOptions, local: PartitionWriter) {
+  constructor(options: ClusterAccessOptions, localWriter: PartitionWriter) {
     this.#options = options
-    this.#local = local
+    this.#localWriter = localWriter
     this.#limitOf = peerLimits(options.nodeId)
   }
 
@@ -141,11 +145,11 @@ export class ClusterWriter implements PartitionWriter {
   }
 
   #forBroker(brokerId: number): PartitionWriter {
-    return brokerId === this.#options.nodeId ? this.#local : peerAccess(this.#options.peer(brokerId))
+    return brokerId === this.#options.nodeId ? this.#localWriter : peerAccess(this.#options.peer(brokerId))
   }
 }
 
-export function leaderOf(image: Topics, topic: string, partition: number): Outcome<number> {
+export function leaderOf(image: TopicLookup, topic: string, partition: number): Outcome<number> {
   const state = image.topicByName(topic)?.partitions[partition]
   // Not UNKNOWN_TOPIC_OR_PARTITION, which is retried because a leader may not have opened a new partition yet.
   if (state === undefined) return new DataAccessError('INVALID_TOPIC_EXCEPTION', 'it does not exist')
@@ -182,7 +186,7 @@ function accessError(brokerId: number, { errorName, message, cause }: Coordinato
   if (reason === 'unreachable') return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} is unreachable`)
   if (reason === 'unknown')
     return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} has not responded`, true)
-  // A coordinator also reports these when its write is not committed in time.
+  // These two errors leave the outcome unknown: a coordinator also returns them if its write times out.
   return new DataAccessError(errorName, message, ['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'].includes(errorName))
 }
 

@@ -60,13 +60,13 @@ export class LocalReader implements PartitionReader {
     )
     if (timestamp === null) return outcomes
     // A newer leader may have a record for the timestamp.
-    return confirmLeaderships(leaders, outcomes, found => found.timestampOffset === null)
+    return confirmLeaderships(leaders, outcomes, result => result.timestampOffset === null)
   }
 
   async read(request: ReadRequest): Promise<PartitionBatches> {
     const leader = this.#partitions.leader(request.topic, request.partition)
     if (typeof leader === 'string') throw leaderError(leader)
-    // What is committed is served even if a new leader's high watermark does not catch up in time.
+    // Committed records are served even if a new leader's high watermark does not catch up in time.
     if (!leader.isHighWatermarkCurrent && leader.inSyncCount >= leader.minInSync)
       await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
     return readWhenLoaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
@@ -100,8 +100,8 @@ export function readReplica(replica: Replica, leaderEpoch: number, request: Read
 }
 
 function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets {
-  const found = timestamp === null ? null : offsetForTimestamp(replica, timestamp)
-  const timestampOffset = found !== null && found.offset < replica.highWatermark ? found.offset : null
+  const result = timestamp === null ? null : offsetForTimestamp(replica, timestamp)
+  const timestampOffset = result !== null && result.offset < replica.highWatermark ? result.offset : null
   return { ...logOffsets(replica), timestampOffset }
 }
 
@@ -112,15 +112,15 @@ function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest):
   if (startOffset >= untilOffset)
     return { ...offsets, batches: Buffer.alloc(0), nextOffset: startOffset, uncommitted: [] }
   const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
-  const remote = readRemote(replica, startOffset, limits)
-  if (remote !== null) {
-    const { batches, nextOffset, aborted } = remote
+  const remoteBatches = readRemote(replica, startOffset, limits)
+  if (remoteBatches !== null) {
+    const { batches, nextOffset, aborted } = remoteBatches
     return { ...offsets, batches: Buffer.from(batches), nextOffset, uncommitted: aborted.map(asUncommitted) }
   }
   const fromOffset = localOffset(replica, startOffset)
   const read = replica.read({ fromOffset, untilOffset, ...limits })
   const { nextOffset } = read
-  // The read buffer returns to its pool.
+  // Copy the batches, because the read buffer returns to its pool.
   const batches = Buffer.from(read.buffer ?? [])
   read.release()
   return { ...offsets, batches, nextOffset, uncommitted: uncommittedIn(replica, batches, fromOffset, nextOffset) }
@@ -150,10 +150,10 @@ function uncommittedIn(
   })
   if (producerIds.size === 0) return []
   const aborted = log.abortedTransactions(fromOffset, untilOffset).map(asUncommitted)
-  const open = Array.from(log.openTransactions(), ({ producerId, txnFirstOffset }) => {
+  const openTransactions = Array.from(log.openTransactions(), ({ producerId, txnFirstOffset }) => {
     return { producerId, firstOffset: txnFirstOffset, abortedAt: null }
   })
-  return [...aborted, ...open].filter(({ producerId }) => producerIds.has(producerId))
+  return [...aborted, ...openTransactions].filter(({ producerId }) => producerIds.has(producerId))
 }
 
 function withAccessErrors<T>(read: () => T): T {
@@ -170,7 +170,7 @@ function throwAccessError(error: unknown): never {
   throw new DataAccessError(isLoading(error) ? 'REQUEST_TIMED_OUT' : 'KAFKA_STORAGE_ERROR', message)
 }
 
-/** Below the timeout of an inter-broker RPC, so that the caller gets a response. A retry waits again. */
+/** How long an append waits for its commit. Shorter than the RPC timeout, so that the caller gets a response. */
 const APPEND_COMMIT_WAIT_MS = 4_000
 
 /** One partition of a Produce response. */
@@ -196,7 +196,7 @@ export class LocalWriter implements PartitionWriter {
   }
 
   async append({ topic, partition, batch }: AppendRequest): Promise<number> {
-    // An append stamps the batch in place, and a retry needs the original.
+    // An append modifies the batch header in place, and a retry needs the original.
     const result = await this.#options
       .produce(topic, partition, Buffer.from(batch), APPEND_COMMIT_WAIT_MS)
       .catch((error: unknown) => {
@@ -221,7 +221,7 @@ export class LocalWriter implements PartitionWriter {
 
 async function committedPosition(leader: Leadership, producerId: number): Promise<Outcome<ProducerPosition | null>> {
   const { replica } = leader
-  const entry = [...replica.log.activeProducers()].find(each => each.producerId === producerId)
+  const entry = [...replica.log.activeProducers()].find(producer => producer.producerId === producerId)
   if (entry === undefined || entry.batchCount === 0) return null
   const position = { lastSequence: entry.lastSequence, lastOffset: entry.lastOffsetOf(entry.batchCount - 1) }
   if (position.lastOffset >= replica.highWatermark) await untilAllCommitted([leader], APPEND_COMMIT_WAIT_MS)
@@ -237,16 +237,17 @@ export function leaderError(error: NotLeaderError): DataAccessError {
   )
 }
 
-/** Replaces each outcome that `needsProof` with an error, unless the controller confirms this broker as its leader. */
+/** Replaces each outcome that needs confirmation with an error, unless the controller confirms the leadership. */
 function confirmLeaderships<T>(
   leaders: readonly (Leadership | NotLeaderError)[],
   outcomes: readonly Outcome<T>[],
-  needsProof: (value: T) => boolean
+  needsConfirmation: (value: T) => boolean
 ): Promise<Outcome<T>[]> {
   return Promise.all(
     outcomes.map(async (outcome, at) => {
       const leader = leaders[at]
-      if (typeof leader !== 'object' || outcome instanceof DataAccessError || !needsProof(outcome)) return outcome
+      if (typeof leader !== 'object' || outcome instanceof DataAccessError || !needsConfirmation(outcome))
+        return outcome
       const endedBy = await leader.confirmLeadership()
       return endedBy === null ? outcome : new DataAccessError(endedBy, 'the controller has not confirmed its leader')
     })

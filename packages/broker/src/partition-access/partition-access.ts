@@ -1,7 +1,7 @@
 // The interfaces for reading and appending to a partition on any broker. Fetch and Produce use local logs instead.
 import type { ErrorName } from '@streambus/protocol'
 
-/** The most that one read returns, unless its first batch is larger. */
+/** The maximum size of one read, unless its first batch is larger. */
 export const READ_BYTES_MAX = 256 * 1024
 
 export interface PartitionName {
@@ -38,7 +38,7 @@ export interface ReadRequest extends PartitionName {
 export interface UncommittedTransaction {
   readonly producerId: number
   readonly firstOffset: number
-  /** The offset of its abort marker; null: it is open. */
+  /** The offset of the transaction's abort marker, or null if the transaction is open. */
   readonly abortedAt: number | null
 }
 
@@ -87,7 +87,7 @@ export interface ProducerPosition {
 export interface PartitionWriter {
   /** Appends with acks=all and the checks of Produce. Resolves with the base offset; −1 for an old duplicate. */
   append(request: AppendRequest): Promise<number>
-  /** Where an interrupted producer resumes, for each partition in order. Null: the partition does not know it. */
+  /** The position at which a producer resumes in each partition, in order. Null where the producer is unknown. */
   producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]>
 }
 
@@ -95,7 +95,7 @@ export interface PartitionWriter {
 export class DataAccessError extends Error {
   override readonly name = 'DataAccessError'
   readonly errorName: ErrorName
-  /** The request may have taken effect, or may still. */
+  /** True if the request may have taken effect, or may still take effect later. */
   readonly isUncertain: boolean
 
   constructor(errorName: ErrorName, message: string, isUncertain = false) {
@@ -114,7 +114,7 @@ export function unwrap<T>(outcome: Outcome<T> | undefined): T {
   return outcome
 }
 
-/** Rethrows any other error, which is a bug. */
+/** Returns a DataAccessError as a value. Rethrows any other error, which is a bug. */
 export function asOutcome(error: unknown): DataAccessError {
   if (error instanceof DataAccessError) return error
   throw error

@@ -10,7 +10,7 @@ import {
   unwrap
 } from './partition-access.ts'
 
-/** Batches share the connection with Raft, whose send queue holds 64 MiB. */
+/** The size limit of forwarded batches. They share the connection with Raft, whose send queue holds 64 MiB. */
 export const PEER_BATCH_BYTES_MAX = 12 * 1024 * 1024
 
 /** Sends an RPC to one broker. Rejects with DataAccessError. */
@@ -40,9 +40,9 @@ export function partitionRpcHandlers(
   return {
     partitionOffsets: async request => (await reader.offsets(request)).map(toWire),
     async readPartition(request) {
-      const read = await reader.read(request)
-      checkSize(read.batches)
-      return read
+      const result = await reader.read(request)
+      checkSize(result.batches)
+      return result
     },
     appendPartition: async request => toWire(await writer.append(request).catch(asOutcome)),
     producerPositions: async request => (await writer.producerPositions(request)).map(toWire)

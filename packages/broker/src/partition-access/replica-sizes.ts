@@ -24,7 +24,7 @@ export class ReplicaSizeReader {
   /** Bytes per partition, or null where the broker has no open replica. Null: the broker did not respond. */
   async of(brokerId: number, ids: PartitionIds): Promise<(number | null)[] | null> {
     const { nodeId, image, peers } = this.#options
-    if (brokerId === nodeId) return this.#local(ids)
+    if (brokerId === nodeId) return this.#localSizes(ids)
     // A request to a fenced broker would only wait for its timeout.
     if (image.brokers.get(brokerId)?.isFenced !== false) return null
     try {
@@ -36,10 +36,10 @@ export class ReplicaSizeReader {
   }
 
   services(): Services {
-    return new Map([['replicaSizes', async (ids: PartitionIds) => this.#local(ids)]])
+    return new Map([['replicaSizes', async (ids: PartitionIds) => this.#localSizes(ids)]])
   }
 
-  #local(ids: PartitionIds): (number | null)[] {
+  #localSizes(ids: PartitionIds): (number | null)[] {
     const { image, partitions } = this.#options
     return ids.map(({ topicId, index }) => {
       const topic = image.topicById(topicId)

@@ -10,8 +10,8 @@ const BACKOFF_MS_MAX = 400
 /** The maximum number of keys in one request. */
 const KEYS_MAX = 500
 
-/** KAFKA_STORAGE_ERROR is final: a full disk or a corrupt batch outlasts any request. */
-const RETRIABLE: ReadonlySet<ErrorName> = new Set([
+/** KAFKA_STORAGE_ERROR is not retried, because a full disk or a corrupt batch lasts longer than any timeout. */
+const RETRIABLE_ERRORS: ReadonlySet<ErrorName> = new Set([
   'NETWORK_EXCEPTION',
   'REQUEST_TIMED_OUT',
   'UNKNOWN_TOPIC_OR_PARTITION',
@@ -32,7 +32,10 @@ export interface Route<Key> {
   /** The broker id according to the current metadata. LEADER_NOT_AVAILABLE is retried for `leaderlessMs`. */
   readonly locate: (key: Key) => Outcome<number>
   readonly timeoutMs: number
-  /** Default: 0. An ordinary failover has no leaderless period, so a leaderless partition is probably offline. */
+  /**
+   * How long to retry while the partition has no leader. Default: 0, because an ordinary failover has no leaderless
+   * period, so such a partition is probably offline.
+   */
   readonly leaderlessMs?: number
   /** False: an attempt that may have taken effect is not repeated. Default: true. */
   readonly isIdempotent?: boolean
@@ -51,7 +54,7 @@ export class Router {
     this.#isClosed = isClosed
   }
 
-  /** Rejects with DataAccessError. */
+  /** Routes and retries a single request. Rejects with DataAccessError. */
   async one<T>(route: Route<null>, send: (brokerId: number) => Promise<T>): Promise<T> {
     const [outcome] = await this.each([null], route, async brokerId => [await send(brokerId)])
     return unwrap(outcome)
@@ -63,47 +66,51 @@ export class Router {
     const clock = this.#clock
     const startedMs = clock.monotonicMs()
     const outcomes = new Map<Key, Outcome<T>>()
-    const uncertain = new Set<Key>()
-    let pending = [...new Set(keys)]
+    const uncertainKeys = new Set<Key>()
+    let pendingKeys = [...new Set(keys)]
     for (let backoffMs = BACKOFF_MS_MIN; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
-      await this.#round(pending, { route, send, deadlineMs: startedMs + timeoutMs }, (key, outcome) => {
-        if (outcome instanceof DataAccessError && outcome.isUncertain) uncertain.add(key)
+      await this.#sendToBrokers(pendingKeys, { route, send, deadlineMs: startedMs + timeoutMs }, (key, outcome) => {
+        if (outcome instanceof DataAccessError && outcome.isUncertain) uncertainKeys.add(key)
         outcomes.set(key, outcome)
       })
-      const nextMs = clock.monotonicMs() + backoffMs - startedMs
-      pending = pending.filter(key => {
+      const retryAtMs = clock.monotonicMs() + backoffMs - startedMs
+      pendingKeys = pendingKeys.filter(key => {
         const outcome = outcomes.get(key)
-        if (!(outcome instanceof DataAccessError) || (!isIdempotent && uncertain.has(key))) return false
-        return outcome.errorName === 'LEADER_NOT_AVAILABLE' ? nextMs < leaderlessMs : RETRIABLE.has(outcome.errorName)
+        if (!(outcome instanceof DataAccessError) || (!isIdempotent && uncertainKeys.has(key))) return false
+        return outcome.errorName === 'LEADER_NOT_AVAILABLE'
+          ? retryAtMs < leaderlessMs
+          : RETRIABLE_ERRORS.has(outcome.errorName)
       })
       // The last attempt needs time for a response, or its timeout would replace the real error.
-      if (pending.length === 0 || nextMs + BACKOFF_MS_MAX >= timeoutMs || this.#isClosed()) break
+      if (pendingKeys.length === 0 || retryAtMs + BACKOFF_MS_MAX >= timeoutMs || this.#isClosed()) break
       await sleep(clock, backoffMs)
     }
     return keys.map(key => {
       const outcome = outcomes.get(key) as Outcome<T>
-      if (!(outcome instanceof DataAccessError) || !uncertain.has(key)) return outcome
+      if (!(outcome instanceof DataAccessError) || !uncertainKeys.has(key)) return outcome
       return new DataAccessError(outcome.errorName, outcome.message, true)
     })
   }
 
-  async #round<Key, T>(
+  async #sendToBrokers<Key, T>(
     keys: readonly Key[],
     call: { readonly route: Route<Key>; readonly send: Send<Key, T>; readonly deadlineMs: number },
     settle: (key: Key, outcome: Outcome<T>) => void
   ): Promise<void> {
     const { route, send, deadlineMs } = call
     const requests: Promise<void>[] = []
-    for (const [target, group] of Map.groupBy(keys, key => (this.#isClosed() ? STOPPING : route.locate(key)))) {
+    for (const [target, brokerKeys] of Map.groupBy(keys, key =>
+      this.#isClosed() ? NOT_RUNNING_ERROR : route.locate(key)
+    )) {
       if (target instanceof DataAccessError) {
-        for (const key of group) settle(key, target)
+        for (const key of brokerKeys) settle(key, target)
         continue
       }
-      for (let at = 0; at < group.length; at += KEYS_MAX) {
-        const part = group.slice(at, at + KEYS_MAX)
-        const response = this.#attempt(target, deadlineMs, route.limitOf?.(target) ?? null, () => send(target, part))
+      for (let start = 0; start < brokerKeys.length; start += KEYS_MAX) {
+        const chunk = brokerKeys.slice(start, start + KEYS_MAX)
+        const response = this.#attempt(target, deadlineMs, route.limitOf?.(target) ?? null, () => send(target, chunk))
         const settleAll = (results: Outcome<readonly Outcome<T>[]>): void => {
-          for (const [index, key] of part.entries())
+          for (const [index, key] of chunk.entries())
             settle(key, results instanceof DataAccessError ? results : (results[index] as Outcome<T>))
         }
         requests.push(response.then(settleAll))
@@ -118,46 +125,46 @@ export class Router {
     limit: InFlightLimit | null,
     send: () => Promise<T>
   ): Promise<Outcome<T>> {
-    const expired = Promise.withResolvers<DataAccessError>()
+    const timeout = Promise.withResolvers<DataAccessError>()
     let state: 'queued' | 'sent' | 'expired' = 'queued'
     const timer = this.#clock.after(Math.max(0, deadlineMs - this.#clock.monotonicMs()), () => {
       const message = `broker ${brokerId} has not responded in time`
-      expired.resolve(new DataAccessError('REQUEST_TIMED_OUT', message, state === 'sent'))
+      timeout.resolve(new DataAccessError('REQUEST_TIMED_OUT', message, state === 'sent'))
       state = 'expired'
     })
     const run = async (): Promise<Outcome<T>> => {
-      if (state === 'expired') return expired.promise
+      if (state === 'expired') return timeout.promise
       state = 'sent'
       return send()
     }
     try {
-      return await Promise.race([(limit === null ? run() : limit.run(run)).catch(asOutcome), expired.promise])
+      return await Promise.race([(limit === null ? run() : limit.run(run)).catch(asOutcome), timeout.promise])
     } finally {
       timer.cancel()
     }
   }
 }
 
-const STOPPING = new DataAccessError('BROKER_NOT_AVAILABLE', 'this broker is starting or shutting down')
+const NOT_RUNNING_ERROR = new DataAccessError('BROKER_NOT_AVAILABLE', 'this broker is starting or shutting down')
 
 /** Limits concurrent requests; the others wait in arrival order. */
 export class InFlightLimit {
-  readonly #waiting: (() => void)[] = []
-  #free: number
+  readonly #waiters: (() => void)[] = []
+  #freePermits: number
 
   constructor(count: number) {
-    this.#free = count
+    this.#freePermits = count
   }
 
   async run<T>(request: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free--
-    else await new Promise<void>(resolve => void this.#waiting.push(resolve))
+    if (this.#freePermits > 0) this.#freePermits--
+    else await new Promise<void>(resolve => void this.#waiters.push(resolve))
     try {
       return await request()
     } finally {
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#free++
-      else next()
+      const nextWaiter = this.#waiters.shift()
+      if (nextWaiter === undefined) this.#freePermits++
+      else nextWaiter()
     }
   }
 }

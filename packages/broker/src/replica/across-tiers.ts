@@ -27,7 +27,10 @@ export function readRemote(replica: Replica, fromOffset: number, limits: RemoteR
   return result.batches.length === 0 && result.nextOffset >= range.endOffset ? null : result
 }
 
-/** Skips a gap between the tiers. A follower cannot tell one from segments that its metadata does not list yet. */
+/**
+ * Moves `offset` past a gap between the remote segments and the local log. A follower throws RemoteMiss instead,
+ * because its metadata may merely lack the latest remote segments.
+ */
 export function localOffset(replica: Replica, offset: number): number {
   const { remote, sharedLogStart } = replica
   if (remote === null || offset >= sharedLogStart || offset < replica.clientLogStart) return offset
@@ -42,8 +45,8 @@ export function offsetForTimestamp(replica: Replica, timestamp: number): Timesta
 
 export function offsetOfMaxTimestamp(replica: Replica, untilOffset: number): TimestampOffset | null {
   const range = remoteRange(replica)
-  const local = replica.log.offsetOfMaxTimestamp(untilOffset)
-  return (range && replica.tier.findMaxTimestamp(range, local?.timestamp ?? 0)) ?? local
+  const localMatch = replica.log.offsetOfMaxTimestamp(untilOffset)
+  return (range && replica.tier.findMaxTimestamp(range, localMatch?.timestamp ?? 0)) ?? localMatch
 }
 
 /** The leader epoch that wrote `offset`; −1: unknown. */
@@ -80,15 +83,15 @@ export function isLoading(error: unknown): error is RemoteMiss & { readonly fail
 
 /** Retries `attempt` after each download that it needs. Rejects with its RemoteMiss after a failure or `waitMs`. */
 export async function whenLoaded<T>(clock: Clock, waitMs: number, attempt: () => T): Promise<T> {
-  const untilMs = clock.monotonicMs() + waitMs
+  const deadlineMs = clock.monotonicMs() + waitMs
   for (;;) {
     try {
       return attempt()
     } catch (error) {
-      const leftMs = untilMs - clock.monotonicMs()
-      if (!isLoading(error) || leftMs <= 0) throw error
+      const remainingMs = deadlineMs - clock.monotonicMs()
+      if (!isLoading(error) || remainingMs <= 0) throw error
       const { promise, resolve: wake } = Promise.withResolvers<void>()
-      const timer = clock.after(leftMs, wake)
+      const timer = clock.after(remainingMs, wake)
       error.notify({ wake })
       await promise
       timer.cancel()

@@ -9,19 +9,20 @@ import type { Replica } from './replica.ts'
  */
 export function reconcileEpochs(replica: Replica, batches: Buffer, leaderEpoch: number): void {
   const { log } = replica
-  walkBatches(batches, at => {
-    const baseOffset = readBaseOffset(batches, at)
+  walkBatches(batches, position => {
+    const baseOffset = readBaseOffset(batches, position)
     // Crash recovery copies a corrupt epoch into the cache.
-    const expected = Math.min(leaderEpoch, log.epochOf(Math.max(baseOffset, log.logStartOffset)))
-    const found = readLeaderEpoch(batches, at)
-    if (expected < 0 || found === expected) return
+    const expectedEpoch = Math.min(leaderEpoch, log.epochOf(Math.max(baseOffset, log.logStartOffset)))
+    const batchEpoch = readLeaderEpoch(batches, position)
+    if (expectedEpoch < 0 || batchEpoch === expectedEpoch) return
     if (!replica.isSoleReplica) {
-      const reason = `the batch at offset ${baseOffset} has leader epoch ${found} instead of ${expected}`
+      const reason = `the batch at offset ${baseOffset} has leader epoch ${batchEpoch} instead of ${expectedEpoch}`
       const error = new LogCorrupt({ path: log.directory, position: 0, reason, quarantined: null })
       replica.markCorrupt(error, log.logEndOffset)
       throw error
     }
     // The caller rejects a base offset that is out of range.
-    if (baseOffset >= 0 && baseOffset < log.logEndOffset) stampOffsetAndEpoch(batches, at, baseOffset, expected)
+    if (baseOffset >= 0 && baseOffset < log.logEndOffset)
+      stampOffsetAndEpoch(batches, position, baseOffset, expectedEpoch)
   })
 }

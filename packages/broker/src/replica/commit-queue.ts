@@ -10,7 +10,7 @@ export type NotLeaderError =
 
 export type WaitFailure = NotLeaderError | 'REQUEST_TIMED_OUT' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
 
-/** Notified once: the batch is below the high watermark, or this leader will not confirm it. */
+/** A request that is notified once: when its batch is committed, or when this leader will not acknowledge it. */
 export interface CommitWaiter {
   committed(): void
   failed(error: WaitFailure): void
@@ -28,11 +28,11 @@ interface Entry {
 export class CommitQueue {
   readonly #entries: Entry[] = []
   #head = 0
-  #waiters = 0
+  #waiterCount = 0
 
   /** The number of waiting produce batches. Waiters without a batch do not count. */
   get waiterCount(): number {
-    return this.#waiters
+    return this.#waiterCount
   }
 
   get isEmpty(): boolean {
@@ -41,7 +41,7 @@ export class CommitQueue {
 
   /** Entries complete in order, so a duplicate batch with an older offset waits for the entries before it. */
   push(lastOffset: number, appendedMs: number, deadlineMs: number, waiter: CommitWaiter | null): void {
-    if (waiter !== null) this.#waiters++
+    if (waiter !== null) this.#waiterCount++
     this.#entries.push({ lastOffset, appendedMs, deadlineMs, waiter })
   }
 
@@ -60,7 +60,7 @@ export class CommitQueue {
       entry.waiter = null
       if (entry.appendedMs >= 0) {
         onLatency(nowMs - entry.appendedMs)
-        if (waiter !== null) this.#waiters--
+        if (waiter !== null) this.#waiterCount--
       }
       waiter?.committed()
       entry = this.#entries[this.#head]
@@ -73,11 +73,11 @@ export class CommitQueue {
 
   /** Fails the waiters that have timed out. Their batches stay in the log and may still be committed. */
   expire(nowMs: number): void {
-    this.#fail(nowMs, 'REQUEST_TIMED_OUT')
+    this.#failExpired(nowMs, 'REQUEST_TIMED_OUT')
   }
 
   failAll(error: WaitFailure): void {
-    this.#fail(Number.POSITIVE_INFINITY, error)
+    this.#failExpired(Number.POSITIVE_INFINITY, error)
   }
 
   /** Fails all waiters and drops the entries, because this leader will commit nothing more. */
@@ -87,13 +87,13 @@ export class CommitQueue {
     this.#head = 0
   }
 
-  #fail(nowMs: number, error: WaitFailure): void {
+  #failExpired(nowMs: number, error: WaitFailure): void {
     for (let i = this.#head; i < this.#entries.length; i++) {
       const entry = this.#entries[i] as Entry
       if (entry.waiter === null || entry.deadlineMs > nowMs) continue
       const { waiter } = entry
       entry.waiter = null
-      if (entry.appendedMs >= 0) this.#waiters--
+      if (entry.appendedMs >= 0) this.#waiterCount--
       waiter.failed(error)
     }
   }

@@ -34,20 +34,20 @@ export interface CorruptReplica {
 export function nextRepairStep(partition: PartitionImage, replica: CorruptReplica): RepairStep {
   const { leader, leaderEpoch, uncleanEpoch = -1, replicas, isr, eligible = [] } = partition
   const { nodeId, repairState, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
-  const others = isr.filter(id => id !== nodeId)
-  if (leader === nodeId && others.length === 0 && isUnreadable) {
+  const otherIsrMembers = isr.filter(id => id !== nodeId)
+  if (leader === nodeId && otherIsrMembers.length === 0 && isUnreadable) {
     // An unclean election has accepted the loss of this replica's records, and no available replica has any.
     if (uncleanEpoch === leaderEpoch || uncleanEpoch > unreadableEpoch) return 'replace'
-    // Without a leader, the partition can have another election, also an unclean one.
+    // Once the partition is leaderless, the controller can hold another election, including an unclean election.
     return eligible.length > 0 ? 'resign' : 'yield'
   }
-  if (leader < 0 || others.length === 0) return 'keep'
+  if (leader < 0 || otherIsrMembers.length === 0) return 'keep'
   if (leader === nodeId || repairState === 'withdrawn') return 'resign'
   if (repairState === 'withdrawing') return 'keep'
   if (repairState === 'fetching') {
     // Withdrawing would drop the ISR below its minimum, and a replica that is down may return first.
-    const isShort = others.length < effectiveMinInSync(minInSync, partition)
-    const isNeeded = isr.includes(nodeId) && isShort && isr.length < replicas.length
+    const wouldBeUnderMinIsr = otherIsrMembers.length < effectiveMinInSync(minInSync, partition)
+    const isNeeded = isr.includes(nodeId) && wouldBeUnderMinIsr && isr.length < replicas.length
     return isNeeded ? 'keep' : 'withdraw'
   }
   return isr.includes(nodeId) || eligible.includes(nodeId) ? 'resign' : 'replace'

@@ -30,7 +30,7 @@ export function predatesUncleanElection(disk: Disk, log: Log | string, uncleanEp
   return tryDisk(() => (findLastBatch(disk, log)?.leaderEpoch ?? uncleanEpoch) < uncleanEpoch) ?? true
 }
 
-/** A quarantine directory beside the partition's own, with one segment file for each step. */
+/** Copies discarded records to a quarantine directory next to the partition directory, one segment file per step. */
 export class DiscardedRecords {
   readonly path: string
   readonly fromOffset: number
@@ -47,7 +47,7 @@ export class DiscardedRecords {
     this.#nextOffset = fromOffset
   }
 
-  /** Saves the next batches. True once all up to the log end are durable. Throws LogCorrupt or DiskError. */
+  /** Saves the next batches. Returns true once the copy is complete and durable. Throws LogCorrupt or DiskError. */
   step(): boolean {
     const { log } = this.#replica
     const untilOffset = log.logEndOffset

@@ -10,48 +10,48 @@ export interface FetchWatcher {
  * empty, and keeps those tables until a major GC, so the usual single watcher stays out of the Set.
  */
 export class FetchWatchers {
-  #first: FetchWatcher | null = null
-  #others: Set<FetchWatcher> | null = null
+  #firstWatcher: FetchWatcher | null = null
+  #otherWatchers: Set<FetchWatcher> | null = null
 
   get size(): number {
-    return (this.#first === null ? 0 : 1) + (this.#others?.size ?? 0)
+    return (this.#firstWatcher === null ? 0 : 1) + (this.#otherWatchers?.size ?? 0)
   }
 
   add(watcher: FetchWatcher): void {
-    if (watcher === this.#first || this.#others?.has(watcher) === true) return
-    if (this.#first === null) this.#first = watcher
-    else (this.#others ??= new Set()).add(watcher)
+    if (watcher === this.#firstWatcher || this.#otherWatchers?.has(watcher) === true) return
+    if (this.#firstWatcher === null) this.#firstWatcher = watcher
+    else (this.#otherWatchers ??= new Set()).add(watcher)
   }
 
   delete(watcher: FetchWatcher): void {
-    if (watcher === this.#first) this.#first = null
-    else if (this.#others?.delete(watcher) === true && this.#others.size === 0) this.#others = null
+    if (watcher === this.#firstWatcher) this.#firstWatcher = null
+    else if (this.#otherWatchers?.delete(watcher) === true && this.#otherWatchers.size === 0) this.#otherWatchers = null
   }
 
   wakeAll(): void {
-    this.#first?.wake()
-    if (this.#others !== null) for (const watcher of this.#others) watcher.wake()
+    this.#firstWatcher?.wake()
+    if (this.#otherWatchers !== null) for (const watcher of this.#otherWatchers) watcher.wake()
   }
 }
 
 /** Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown. */
 export class DelayedFetches {
-  readonly #finishers = new Set<() => void>()
+  readonly #completionCallbacks = new Set<() => void>()
 
   get count(): number {
-    return this.#finishers.size
+    return this.#completionCallbacks.size
   }
 
-  add(finish: () => void): void {
-    this.#finishers.add(finish)
+  add(complete: () => void): void {
+    this.#completionCallbacks.add(complete)
   }
 
-  delete(finish: () => void): void {
-    this.#finishers.delete(finish)
+  delete(complete: () => void): void {
+    this.#completionCallbacks.delete(complete)
   }
 
   /** Completes every delayed fetch with the data that is available. */
   releaseAll(): void {
-    for (const finish of this.#finishers) finish()
+    for (const complete of this.#completionCallbacks) complete()
   }
 }

@@ -10,10 +10,10 @@ import type { Isolation, Replica } from './replica.ts'
 /** Kafka's replica id for tools that read any replica. They have a consumer's ACLs and high watermark. */
 export const DEBUGGING_REPLICA_ID = -2
 
-/** What a consumer's fetch needs, from a leader or a follower. */
+/** The interface through which a consumer's fetch reads a leader or follower replica. */
 export type ReplicaReader = Pick<Leadership, 'replica' | 'endedBy' | 'read' | 'watch' | 'unwatch'>
 
-/** Valid for one leader epoch, like a Leadership. Its high watermark trails the leader's slightly. */
+/** Serves consumer reads on a follower during one leader epoch. Its high watermark trails the leader's slightly. */
 export class FollowerReader implements ReplicaReader {
   readonly replica: Replica
   readonly #watchers = new FetchWatchers()
@@ -57,16 +57,16 @@ export function nearestReplica(
 ): (leadership: Leadership, rack: string, fetchOffset: number) => number {
   return ({ inSync }, rack, fetchOffset) => {
     if (inSync === null || brokers.get(nodeId)?.rack === rack) return -1
-    let nearest = -1
+    let nearestId = -1
     let endOffset = fetchOffset - 1
     for (const brokerId of inSync.members) {
       const broker = brokers.get(brokerId)
       if (broker === undefined || broker.isFenced || broker.rack !== rack) continue
-      const end = inSync.followerEndOffset(brokerId)
-      if (end <= endOffset) continue
-      nearest = brokerId
-      endOffset = end
+      const followerEndOffset = inSync.followerEndOffset(brokerId)
+      if (followerEndOffset <= endOffset) continue
+      nearestId = brokerId
+      endOffset = followerEndOffset
     }
-    return nearest
+    return nearestId
   }
 }

@@ -44,34 +44,34 @@ export interface RoleHost {
  * LogCorrupt if a leader cannot continue its remote log; the replica must be closed then.
  */
 export function applyRole(
-  hosted: HostedPartition,
+  partition: HostedPartition,
   roles: PartitionImage,
   host: RoleHost,
   withWaiters: Set<Leadership>
 ): void {
   const { nodeId, replication } = host
-  const { replica } = hosted
+  const { replica } = partition
   const { leader, leaderEpoch } = roles
   const isLeader = leader === nodeId
   replica.updateRoles(roles, nodeId)
   if (isLeader) replica.resetRepairState()
-  if (!isLeader || hosted.leadership?.epoch !== leaderEpoch) {
-    const previous = hosted.leadership
-    previous?.end('NOT_LEADER_OR_FOLLOWER')
+  if (!isLeader || partition.leadership?.epoch !== leaderEpoch) {
+    const previousLeadership = partition.leadership
+    previousLeadership?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLeader || leader < 0) replication?.unfollow(replica)
     if (isLeader && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
     if (isLeader) catchUpRemoteEnd(replica, host)
     if (isLeader) dropUploadedLoss(replica)
-    hosted.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
-    if (previous !== null) hosted.leadership?.continueFrom(previous)
+    partition.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
+    if (previousLeadership !== null) partition.leadership?.continueFrom(previousLeadership)
   }
   // A fetch would put a corrupt replica into the ISR. It waits for its resync instead.
   const isFollower = !isLeader && leader >= 0 && !(replica.needsRepair && replica.repairState === 'not-fetched')
   const followedEpoch = isFollower ? leaderEpoch : -1
-  if (followedEpoch !== hosted.followedEpoch) endFollowerReader(hosted, 'NOT_LEADER_OR_FOLLOWER')
-  hosted.followedEpoch = followedEpoch
+  if (followedEpoch !== partition.followedEpoch) endFollowerReader(partition, 'NOT_LEADER_OR_FOLLOWER')
+  partition.followedEpoch = followedEpoch
   if (replication === undefined) assert(replica.isSoleReplica, 'replicas on other brokers need replication')
-  else if (isLeader) hosted.leadership?.update(roles, replication)
+  else if (isLeader) partition.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
 }
 
@@ -97,9 +97,9 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { logEndOffset } = log
   if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
   mark('a new leader continues after the remote segments')
-  // Two copies, so that a retry after the truncation does not overwrite the copy of the truncated records.
+  // The records are saved in two parts, so that a retry after the truncation does not overwrite the first part.
   saveDiscarded(replica, remote.endOffset, host)
-  // Otherwise a crash during the restart could keep the diverged records after the remote end.
+  // Truncate first, or a crash during the log reset could keep diverged records after the remote end offset.
   replica.truncateTo(remote.endOffset)
   saveDiscarded(replica, commonEndOffset(replica, remote), host)
   replica.truncateFullyAndStartAt(remote.endOffset)
@@ -111,11 +111,11 @@ function saveDiscarded(replica: Replica, offset: number, host: RoleHost): void {
   const { log, uncleanEpoch } = replica
   const fromOffset = Math.max(offset, log.logStartOffset)
   if (fromOffset >= log.logEndOffset || log.epochOf(log.logEndOffset - 1) >= uncleanEpoch) return
-  const discarded = replica.discardFrom(fromOffset)
-  if (discarded === null) return
+  const quarantineCopy = replica.discardFrom(fromOffset)
+  if (quarantineCopy === null) return
   try {
-    for (let isDone = false; !isDone; ) isDone = discarded.step()
-    host.onDivergedSaved?.(replica, fromOffset, discarded.path)
+    for (let isDone = false; !isDone; ) isDone = quarantineCopy.step()
+    host.onDivergedSaved?.(replica, fromOffset, quarantineCopy.path)
   } catch (error) {
     // A corrupt log is saved only up to the corruption, because no retry would get further.
     if (error instanceof DiskError || !isUnreadable(error)) throw error
@@ -131,31 +131,32 @@ function commonEndOffset({ log }: Replica, remote: RemoteLog): number {
   return log.logStartOffset
 }
 
-/** Local reads skip a lost range, so the local start moves past the part of it that the remote segments have. */
+/** Moves the local log start past lost records that the remote segments have, because local reads would skip them. */
 function dropUploadedLoss(replica: Replica): void {
   const { remote, log } = replica
   if (remote === null || remote.segments.length === 0) return
-  const lost = log.lostRanges.findLast(({ fromOffset }) => fromOffset < remote.endOffset)
-  if (lost === undefined) return
-  const offset = Math.min(lost.untilOffset, remote.endOffset)
+  const lostRange = log.lostRanges.findLast(({ fromOffset }) => fromOffset < remote.endOffset)
+  if (lostRange === undefined) return
+  const offset = Math.min(lostRange.untilOffset, remote.endOffset)
   replica.updateHighWatermark(offset)
   replica.moveLogStart(offset)
 }
 
 /** Two logs that have an offset in the same leader epoch are equal up to it. */
 function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean {
-  const last = remote.segments.at(-1)
+  const lastSegment = remote.segments.at(-1)
   const { logStartOffset, logEndOffset } = log
-  if (last === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch)) return false
+  if (lastSegment === undefined || logStartOffset === logEndOffset || !mayHaveDiverged(remote, uncleanEpoch))
+    return false
   // The leader that wrote this record has already made the comparison.
   if (log.epochOf(logEndOffset - 1) >= uncleanEpoch) return false
-  if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < last.lastEpoch
-  return log.epochOf(remote.endOffset - 1) !== last.lastEpoch
+  if (logStartOffset >= remote.endOffset) return log.epochOf(logStartOffset) < lastSegment.lastEpoch
+  return log.epochOf(remote.endOffset - 1) !== lastSegment.lastEpoch
 }
 
-export function endFollowerReader(hosted: HostedPartition, error: NotLeaderError): void {
-  hosted.followerReader?.end(error)
-  hosted.followerReader = null
+export function endFollowerReader(partition: HostedPartition, error: NotLeaderError): void {
+  partition.followerReader?.end(error)
+  partition.followerReader = null
 }
 
 /** This broker's replicas of one topic. */
@@ -165,8 +166,11 @@ export interface TopicEntry {
   /** The image that was applied last. */
   image: TopicImage
   readonly probe: TopicProbe
-  /** By partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on this broker. */
+  /**
+   * The replicas by partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on
+   * this broker.
+   */
   readonly partitions: (HostedPartition | null | undefined)[]
-  /** All partitions of the topic, on any broker. */
+  /** The number of partitions of the topic in the whole cluster. */
   partitionCount: number
 }

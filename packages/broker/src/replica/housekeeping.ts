@@ -7,15 +7,15 @@ import type { ReplicaManager } from './replica-manager.ts'
 import { type RetentionClock, writeTrustedTime } from './retention-clock.ts'
 
 /** The resolution of acks=all timeouts. */
-const WAITS_MS = 250
+const TIMEOUT_CHECK_MS = 250
 /** The resolution of `flush.ms` on an idle log. */
-const FLUSH_MS = 250
+const FLUSH_CHECK_MS = 250
 /** How soon a jump of the wall clock is detected. */
-const CLOCK_MS = 10_000
+const CLOCK_CHECK_MS = 10_000
 /** The retry interval for a partition that could not be opened for lack of disk space. */
 const RETRY_MS = 5_000
-/** Bounds how much of a log a restart must read to rebuild the producer state. */
-const SNAPSHOT_MS = 600_000
+/** The interval of producer snapshots, which bounds how much of a log a restart reads to rebuild producer state. */
+const SNAPSHOT_INTERVAL_MS = 600_000
 
 export interface HousekeepingOptions {
   readonly clock: Clock
@@ -38,23 +38,23 @@ export interface HousekeepingOptions {
 export class Housekeeping {
   readonly #options: HousekeepingOptions
   readonly #timers = new Map<string, Timer>()
-  readonly #sliced: BackgroundTasks
+  readonly #backgroundTasks: BackgroundTasks
   /** Replicas that have segments to delete before the next retention check. */
-  readonly #deletable = new Set<Replica>()
+  readonly #retentionQueue = new Set<Replica>()
 
   constructor(options: HousekeepingOptions) {
     this.#options = options
-    this.#sliced = new BackgroundTasks({ clock: options.clock, onError: error => this.#failed(error) })
+    this.#backgroundTasks = new BackgroundTasks({ clock: options.clock, onError: error => this.#handleError(error) })
   }
 
   start(): void {
     const { clock, partitions, retentionClock, retentionCheckMs, checkpointMs } = this.#options
-    this.#every(WAITS_MS, 'waits', () => partitions.expireWaits(clock.monotonicMs()))
-    this.#every(FLUSH_MS, 'flush', () => partitions.flushIfDue())
-    this.#every(CLOCK_MS, 'clock', () => void retentionClock.nowMs())
-    this.#every(RETRY_MS, 'offline', () => partitions.retryOffline())
-    this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#retain(directory))
-    this.#scheduleSliced(SNAPSHOT_MS, 'snapshot', directory =>
+    this.#repeat(TIMEOUT_CHECK_MS, 'waits', () => partitions.expireWaits(clock.monotonicMs()))
+    this.#repeat(FLUSH_CHECK_MS, 'flush', () => partitions.flushIfDue())
+    this.#repeat(CLOCK_CHECK_MS, 'clock', () => void retentionClock.nowMs())
+    this.#repeat(RETRY_MS, 'offline', () => partitions.retryOffline())
+    this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#applyRetention(directory))
+    this.#scheduleSliced(SNAPSHOT_INTERVAL_MS, 'snapshot', directory =>
       this.#forEachReplica(directory, ({ log }) => log.snapshotProducers())
     )
     this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
@@ -63,33 +63,33 @@ export class Housekeeping {
   /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
   checkpointRecovered(): void {
     for (const directory of this.#options.directories) {
-      if (!directory.cleanStart) this.#sliced.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
+      if (!directory.cleanStart) this.#backgroundTasks.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
     }
   }
 
   /**
-   * Applies retention to `replica` within the next turns: an operator who shortens retention or deletes records on a
-   * full disk needs the space now.
+   * Applies retention to `replica` as soon as possible: an operator who shortens retention or deletes records on a full
+   * disk needs the space now.
    */
   retainSoon(replica: Replica): void {
-    this.#deletable.add(replica)
-    this.#sliced.add('deletable', this.#retainDeletable())
+    this.#retentionQueue.add(replica)
+    this.#backgroundTasks.add('deletable', this.#drainRetentionQueue())
   }
 
   /** Applies retention to every replica now. The testkit calls this after it has advanced the clock. */
   async catchUp(): Promise<void> {
     const { clock, directories } = this.#options
     // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
-    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#retain(directory))
+    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#applyRetention(directory))
   }
 
   stop(): void {
     for (const timer of this.#timers.values()) timer.cancel()
     this.#timers.clear()
-    this.#sliced.stop()
+    this.#backgroundTasks.stop()
   }
 
-  /** Synchronous, for shutdown. Checkpoints bound what recovery has to check. */
+  /** Writes the checkpoints synchronously, for shutdown. They bound how much of each log recovery must check. */
   saveCheckpoints(): void {
     const { directories, partitions } = this.#options
     for (const directory of directories) {
@@ -98,7 +98,7 @@ export class Housekeeping {
     }
   }
 
-  #retain(directory: LogDirectory): Generator<void, void> {
+  #applyRetention(directory: LogDirectory): Generator<void, void> {
     return this.#forEachReplica(directory, replica => replica.applyRetention(this.#options.retentionClock.nowMs()))
   }
 
@@ -118,21 +118,24 @@ export class Housekeeping {
     this.#saveSoleReplicas(directory)
   }
 
-  /** An offline partition stays listed, or the next start would recreate a missing one empty. */
+  /**
+   * Saves the list of unreplicated partitions. Offline partitions stay listed, or the next start would recreate a
+   * missing partition as an empty log.
+   */
   #saveSoleReplicas(directory: LogDirectory): void {
     const { partitions } = this.#options
     const { soleReplicas, ballast } = directory
-    const open = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
-    const offline = soleReplicas
+    const openReplicas = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
+    const offlineReplicas = soleReplicas
       .all()
       .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
-    ballast.withReserve(() => soleReplicas.save([...open, ...offline]))
+    ballast.withReserve(() => soleReplicas.save([...openReplicas, ...offlineReplicas]))
   }
 
-  /** Applies retention to the replicas in `#deletable`, including those that are added during the iteration. */
-  *#retainDeletable(): Generator<void, void> {
-    for (const replica of this.#deletable) {
-      this.#deletable.delete(replica)
+  /** Applies retention to the replicas in `#retentionQueue`, including those that are added during the iteration. */
+  *#drainRetentionQueue(): Generator<void, void> {
+    for (const replica of this.#retentionQueue) {
+      this.#retentionQueue.delete(replica)
       yield* this.#run(() => replica.applyRetention(this.#options.retentionClock.nowMs()))
     }
   }
@@ -162,7 +165,7 @@ export class Housekeeping {
   }
 
   /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
-  #failed(error: unknown): void {
+  #handleError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
     if (isResourceExhausted(error)) this.#options.onShortage(error)
     else this.#options.onFatal(error)
@@ -173,14 +176,14 @@ export class Housekeeping {
     name: string,
     work: (directory: LogDirectory) => Generator<void, void>
   ): void {
-    this.#every(periodMs, name, () => {
+    this.#repeat(periodMs, name, () => {
       for (const directory of this.#options.directories) {
-        this.#sliced.add(`${name} ${directory.path}`, work(directory))
+        this.#backgroundTasks.add(`${name} ${directory.path}`, work(directory))
       }
     })
   }
 
-  #every(periodMs: number | (() => number), name: string, run: () => void): void {
+  #repeat(periodMs: number | (() => number), name: string, run: () => void): void {
     const schedule = (): void => {
       const delayMs = typeof periodMs === 'number' ? periodMs : periodMs()
       this.#timers.set(
@@ -189,7 +192,7 @@ export class Housekeeping {
           try {
             run()
           } catch (error) {
-            this.#failed(error)
+            this.#handleError(error)
           }
           schedule()
         })

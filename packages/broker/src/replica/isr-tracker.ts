@@ -46,7 +46,7 @@ export type IsrResponse =
   | { readonly kind: 'refused' }
   | { readonly kind: 'superseded' }
 
-/** What leaders need of the rest of the cluster. */
+/** The cluster services and settings that a partition leader needs to maintain its ISR. */
 export interface IsrHost {
   readonly nodeId: number
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -105,7 +105,7 @@ class Follower {
   logStartOffset = 0
   /** The monotonic time at which the follower was last caught up. */
   caughtUpMs: number
-  /** The leader's log end at the follower's last fetch, and that time. Reaching it means being caught up as of then. */
+  /** The leader's log end offset at the last fetch. A follower that reaches it was caught up as of `lastFetchMs`. */
   lastFetchLeaderEndOffset = Number.POSITIVE_INFINITY
   lastFetchMs = 0
   /** The follower is about to join the ISR. The high watermark already waits for it, or it might never catch up. */
@@ -115,8 +115,8 @@ class Follower {
   /** Until this time the follower counts as almost caught up: one more fetch should reach the log end. */
   almostCaughtUpUntilMs = Number.NEGATIVE_INFINITY
   /**
-   * At its last fetch the follower may have been below the purged offset, where it would not notice that compaction
-   * removes further tombstones.
+   * At its last fetch the follower may have been below the purged offset (see Replica), where it would not notice that
+   * compaction removes further tombstones.
    */
   isCopying = false
   /** The follower has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
@@ -140,11 +140,11 @@ function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }:
 export class IsrTracker {
   readonly #options: IsrTrackerOptions
   readonly #host: IsrHost
-  readonly #sinceMs: number
+  readonly #leaderSinceMs: number
   #followers: readonly Follower[] = []
   #roles: ReplicaRoles
   #proposed: IsrProposal | null = null
-  /** The ELR; until the metadata shows the result of an accepted proposal, also the members that it removed. */
+  /** The ELR, plus the ISR members that an accepted proposal removed, until the metadata shows the new ELR. */
   #maybeEligible: readonly number[]
   /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
   #nextProposalMs = 0
@@ -152,7 +152,7 @@ export class IsrTracker {
   constructor(roles: ReplicaRoles, options: IsrTrackerOptions) {
     this.#options = options
     this.#host = options.host
-    this.#sinceMs = options.host.clock.monotonicMs()
+    this.#leaderSinceMs = options.host.clock.monotonicMs()
     this.#roles = roles
     this.#maybeEligible = roles.eligible ?? []
     this.#applyRoles(roles)
@@ -205,10 +205,10 @@ export class IsrTracker {
   /** The followers that keep `replicatedOffset` below the high watermark, and how long each has been behind. */
   purgeHolds(highWatermark: number): { readonly brokerId: number; readonly ms: number }[] {
     const nowMs = this.#host.clock.monotonicMs()
-    const holding = this.#followers.filter(
+    const laggingFollowers = this.#followers.filter(
       each => Math.max(0, each.endOffset) < highWatermark && this.#holdsPurge(each)
     )
-    return holding.map(({ brokerId, caughtUpMs }) => ({ brokerId, ms: nowMs - caughtUpMs }))
+    return laggingFollowers.map(({ brokerId, caughtUpMs }) => ({ brokerId, ms: nowMs - caughtUpMs }))
   }
 
   #holdsPurge(follower: Follower): boolean {
@@ -219,7 +219,7 @@ export class IsrTracker {
     return this.#isInMaximalIsr(follower) || this.#maybeEligible.includes(follower.brokerId)
   }
 
-  /** The highest log end of all followers; Infinity while one has not fetched from this leader. */
+  /** The highest log end offset of all followers, or Infinity while any follower has not fetched from this leader. */
   get furthestFollowerEnd(): number {
     return Math.max(
       0,
@@ -227,13 +227,13 @@ export class IsrTracker {
     )
   }
 
-  /** The lowest log start of the followers that can be elected; Infinity: none can. */
+  /** The lowest log start offset of the electable followers, or Infinity if no follower is electable. */
   get lowWatermark(): number {
-    const electable = this.#followers.filter(each => this.#isElectable(each))
-    return Math.min(...electable.map(({ logStartOffset }) => logStartOffset))
+    const electableFollowers = this.#followers.filter(each => this.#isElectable(each))
+    return Math.min(...electableFollowers.map(({ logStartOffset }) => logStartOffset))
   }
 
-  /** Proposes the current ISR if it has its minimum size: the controller then releases the eligible replicas. */
+  /** Proposes the unchanged ISR once it meets min.insync.replicas, so that the controller clears the ELR. */
   releaseEligible(minInsync: MinInSyncSetting): void {
     if (!this.#hasEligible || this.size < this.minInSync(minInsync)) return
     if (this.#proposed !== null || this.#host.clock.monotonicMs() < this.#nextProposalMs) return
@@ -269,7 +269,7 @@ export class IsrTracker {
   ): boolean {
     const follower = this.#followers.find(({ brokerId }) => brokerId === contact.brokerId)
     if (follower === undefined) return false
-    // A request from before the follower's restart.
+    // Ignore a request that the follower sent before its restart.
     if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
     const nowMs = this.#host.clock.monotonicMs()
     const isAlmostCaughtUp = offset >= follower.lastFetchLeaderEndOffset && nowMs - follower.lastFetchMs <= JOIN_WAIT_MS
@@ -330,8 +330,8 @@ export class IsrTracker {
 
   /**
    * True if nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the
-   * follower restarts. Being electable does not count below the high watermark or if unverified: the disk may be rolled
-   * back.
+   * follower restarts. Membership in the ISR or ELR is no proof if the follower fetches below the high watermark or is
+   * unverified, because its disk may have been rolled back.
    */
   isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
     const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)
@@ -354,8 +354,8 @@ export class IsrTracker {
   #applyRoles(roles: ReplicaRoles): void {
     assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its ISR')
     const nowMs = this.#host.clock.monotonicMs()
-    const others = roles.replicas.filter(brokerId => brokerId !== this.#host.nodeId)
-    this.#followers = others.map(
+    const followerIds = roles.replicas.filter(brokerId => brokerId !== this.#host.nodeId)
+    this.#followers = followerIds.map(
       brokerId => this.#followers.find(follower => follower.brokerId === brokerId) ?? new Follower(brokerId, nowMs)
     )
     for (const follower of this.#followers) {
@@ -389,7 +389,7 @@ export class IsrTracker {
   }
 
   #isOutOfSync({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
-    const activeMs = Math.min(contact?.lastContactMs ?? this.#sinceMs, stuckSinceMs)
+    const activeMs = Math.min(contact?.lastContactMs ?? this.#leaderSinceMs, stuckSinceMs)
     const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
@@ -405,9 +405,9 @@ export class IsrTracker {
     const { highWatermark } = leader
     const { isr } = this.#roles
     // A member below the high watermark has lost committed records and must not be elected.
-    const isOut = (follower: Follower): boolean =>
+    const shouldRemove = (follower: Follower): boolean =>
       this.#isOutOfSync(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
-    const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && isOut(follower))
+    const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && shouldRemove(follower))
     const joining = this.#followers.filter(follower => follower.isJoining && hasCommitted(follower, leader))
     if (leaving.length === 0 && joining.length === 0) return
     this.#proposeIsr([
@@ -416,8 +416,8 @@ export class IsrTracker {
     ])
   }
 
-  #proposeIsr(members: readonly number[], more?: Pick<IsrProposal, 'minInSync'>): void {
-    this.#proposed = { ...this.#proposalOf(members), ...more }
+  #proposeIsr(members: readonly number[], extraFields?: Pick<IsrProposal, 'minInSync'>): void {
+    this.#proposed = { ...this.#proposalOf(members), ...extraFields }
     this.#send(this.#proposed, false)
   }
 
@@ -447,7 +447,7 @@ export class IsrTracker {
     if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
     // The metadata update arrived first.
     if (this.#proposed !== proposal || response.kind === 'superseded') return
-    // An unchanged epoch: by an older controller's settings the ISR is too small to release the eligible replicas.
+    // An older controller leaves the epoch unchanged if, by its own settings, the ISR is too small to clear the ELR.
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
       mark('an ISR proposal is rejected')
       this.#proposed = null

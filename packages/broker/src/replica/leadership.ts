@@ -26,8 +26,8 @@ import type { Isolation, Replica } from './replica.ts'
 
 /** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
 const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
-/** The budget per turn for validating larger batches. */
-const TURN_MS = 5
+/** The length of a time slice for validating larger batches. */
+const VALIDATION_SLICE_MS = 5
 /** A batch that is recompressed for `compression.type` must fit in memory. */
 const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
@@ -40,7 +40,7 @@ export interface Appended {
   readonly isDuplicate: boolean
   readonly baseOffset: number
   readonly lastOffset: number
-  /** −1 unless the topic stamps append time. */
+  /** The append timestamp, or −1 unless the topic uses LogAppendTime. */
   readonly logAppendTimeMs: number
 }
 
@@ -76,19 +76,20 @@ export class Leadership {
   #logEndWatchers: readonly LogEndWatcher[] = []
   #endedBy: NotLeaderError | null = null
   #isAppendFailing = false
-  readonly #withWaiters: Set<Leadership>
+  readonly #leadershipsWithWaiters: Set<Leadership>
 
   /**
    * This leadership adds itself to `withWaiters` when it has waiters, so that timeouts need not scan all partitions.
    */
   constructor(replica: Replica, epoch: number, withWaiters = new Set<Leadership>()) {
-    this.#withWaiters = withWaiters
+    this.#leadershipsWithWaiters = withWaiters
     this.replica = replica
     this.epoch = epoch
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
-    // No checksum covers a batch's epoch. A corrupt one outlives its deleted records, and would claim the next ones.
+    // No CRC covers a batch's epoch. A corrupt epoch stays cached after its records are deleted, and would be
+    // attributed to new records.
     if (replica.log.latestEpoch > epoch) replica.log.removeEmptyEpochs()
     replica.log.assignEpochStartOffset(epoch)
     const onLogStart = (): void => {
@@ -105,12 +106,12 @@ export class Leadership {
   }
 
   /**
-   * Called before telling a client that this log lacks something, because another broker may have taken over and have
-   * it. Null: this broker was still the leader at the time of the call.
+   * Confirms the leadership before a client is told that data does not exist, because a newer leader may have that
+   * data. Resolves with null if this broker was still the leader at the time of the call.
    */
   async confirmLeadership(): Promise<NotLeaderError | null> {
-    const isKnown = this.#isr === null || (await this.#isr.isUpToDate())
-    return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
+    const isConfirmed = this.#isr === null || (await this.#isr.isUpToDate())
+    return this.#endedBy ?? (isConfirmed ? null : 'NOT_LEADER_OR_FOLLOWER')
   }
 
   /** The last append has failed for a disk error. A full disk does not count: it is reported for the whole broker. */
@@ -213,12 +214,12 @@ export class Leadership {
     return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
   }
 
-  /** `waiter` is called when no replica that can be elected has a lower log start than this one has now. */
+  /** Notifies `waiter` when every electable replica has reached the leader's current log start offset. */
   whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const { logStartOffset } = this.replica.log
     if (this.#isr === null || this.#isr.lowWatermark >= logStartOffset) return waiter.committed()
-    this.#withWaiters.add(this)
+    this.#leadershipsWithWaiters.add(this)
     this.#deletions.pushWaiter(logStartOffset - 1, deadlineMs, waiter)
   }
 
@@ -227,7 +228,7 @@ export class Leadership {
    * Throws InvalidRecordError or AppendError; then nothing has changed. `admission`: see Log.transactionOf.
    */
   appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Appended {
-    return this.#validateAndAppend(batch, this.#rules(apiVersion), admission)
+    return this.#validateAndAppend(batch, this.#batchRules(apiVersion), admission)
   }
 
   /**
@@ -235,13 +236,13 @@ export class Leadership {
    * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
   async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLeaderError> {
-    const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
-    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, TURN_MS))
+    const rules = { ...this.#batchRules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
+    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, VALIDATION_SLICE_MS))
     if (this.#endedBy !== null) return this.#endedBy
     const decompressedBytesMax = Math.min(rules.decompressedBytesMax, RECOMPRESSED_BYTES_MAX)
     return this.#validateAndAppend(
       batch,
-      { ...this.#rules(apiVersion), checkedMaxTimestamp, decompressedBytesMax },
+      { ...this.#batchRules(apiVersion), checkedMaxTimestamp, decompressedBytesMax },
       admission
     )
   }
@@ -287,12 +288,12 @@ export class Leadership {
     }
   }
 
-  /** Ends a producer's transaction here; a repeated marker is harmless. Throws AppendError, DiskError. */
+  /** Appends a transaction marker. A duplicate marker is harmless. Throws AppendError or DiskError. */
   appendMarker(marker: EndMarker): Appended {
     const { log, watermark } = this.replica
     const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
     if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
-      // A late duplicate: the open transaction is the next one, which began with this epoch.
+      // The marker is a late duplicate: the open transaction is a newer transaction, which began with this epoch.
       throw new AppendError('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
     }
     const appended = this.appendInternal(buildEndMarker(marker))
@@ -321,7 +322,7 @@ export class Leadership {
     if (appended.lastOffset < highWatermark) return waiter.committed()
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const nowMs = clock.monotonicMs()
-    this.#withWaiters.add(this)
+    this.#leadershipsWithWaiters.add(this)
     this.#commits.push(appended.lastOffset, nowMs, nowMs + timeoutMs, waiter)
     log.requestSync()
   }
@@ -331,7 +332,7 @@ export class Leadership {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
     const nowMs = clock.monotonicMs()
-    this.#withWaiters.add(this)
+    this.#leadershipsWithWaiters.add(this)
     this.#commits.push(appended.lastOffset, nowMs, nowMs, null)
     log.requestSync()
   }
@@ -345,12 +346,12 @@ export class Leadership {
   whenAllCommitted(timeoutMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const { log, clock } = this.replica
-    this.#withWaiters.add(this)
+    this.#leadershipsWithWaiters.add(this)
     this.#commits.pushWaiter(log.logEndOffset - 1, clock.monotonicMs() + timeoutMs, waiter)
     log.requestSync()
   }
 
-  /** Whole batches that are committed, from the one that holds `fromOffset`. Throws OffsetOutOfRange. */
+  /** Reads whole committed batches, starting with the batch that contains `fromOffset`. Throws OffsetOutOfRange. */
   read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
     return this.replica.read({ ...options, untilOffset: this.replica.readableEndOffset(isolation) })
   }
@@ -399,33 +400,34 @@ export class Leadership {
   /** Advances the high watermark to the offset that all in-sync replicas have reached. */
   #advanceHighWatermark(): void {
     const { log, settings, watermark, clock } = this.replica
-    const ownOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
-    const ackedOffset = this.#isr === null ? ownOffset : this.#isr.ackedOffset(ownOffset, settings.minInsyncReplicas)
-    const hasRisen = watermark.advance(ackedOffset, log.logEndOffset)
+    const localOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
+    const ackedOffset =
+      this.#isr === null ? localOffset : this.#isr.ackedOffset(localOffset, settings.minInsyncReplicas)
+    const hasAdvanced = watermark.advance(ackedOffset, log.logEndOffset)
     if (this.#isr !== null) this.#onFollowerProgress(this.#isr)
-    if (!hasRisen) return
+    if (!hasAdvanced) return
     this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
     this.#watchers.wakeAll()
     for (const watcher of this.#logEndWatchers) watcher.committed()
   }
 
-  #onFollowerProgress(inSync: IsrTracker): void {
+  #onFollowerProgress(isr: IsrTracker): void {
     const { replica } = this
-    replica.recordReplicatedOffset(inSync.replicatedOffset(replica.highWatermark))
-    if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
+    replica.recordReplicatedOffset(isr.replicatedOffset(replica.highWatermark))
+    if (!this.#deletions.isEmpty) this.#deletions.advance(isr.lowWatermark, 0, this.#onLatency)
   }
 
   #notifyFollowers(): void {
     for (const watcher of this.#logEndWatchers) watcher.appended()
   }
 
-  /** `flush.policy=os`: a write counts without an fsync. */
+  /** With `flush.policy=os`, a write can advance the high watermark without an fsync. */
   #onWritten(isDuplicate: boolean): void {
     this.#advanceHighWatermark()
     if (!isDuplicate) this.replica.probe.committed(0)
   }
 
-  #rules(apiVersion: number): BatchRules {
+  #batchRules(apiVersion: number): BatchRules {
     const { settings, clock } = this.replica
     return {
       maxMessageBytes: settings.maxMessageBytes,
@@ -442,7 +444,7 @@ export class Leadership {
   }
 }
 
-const NONE: ReadonlySet<Leadership> = new Set()
+const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 
 /**
  * Waits until everything written so far to some partitions is committed, before their end offsets are reported. A
@@ -453,18 +455,18 @@ export function untilAllCommitted(
   partitions: Iterable<Leadership>,
   timeoutMs: number
 ): Promise<ReadonlySet<Leadership>> | null {
-  const behind = [...new Set(partitions)].filter(partition => !partition.isAllCommitted)
-  if (behind.length === 0) return null
+  const pendingPartitions = [...new Set(partitions)].filter(partition => !partition.isAllCommitted)
+  if (pendingPartitions.length === 0) return null
   return new Promise(resolve => {
-    const uncommitted = new Set<Leadership>()
-    let leftCount = behind.length
+    const failedPartitions = new Set<Leadership>()
+    let pendingCount = pendingPartitions.length
     const onSettled = (): void => {
-      leftCount--
-      if (leftCount === 0) resolve(uncommitted.size === 0 ? NONE : uncommitted)
+      pendingCount--
+      if (pendingCount === 0) resolve(failedPartitions.size === 0 ? NO_PARTITIONS : failedPartitions)
     }
-    for (const partition of behind) {
+    for (const partition of pendingPartitions) {
       const failed = (): void => {
-        uncommitted.add(partition)
+        failedPartitions.add(partition)
         onSettled()
       }
       partition.whenAllCommitted(timeoutMs, { committed: onSettled, failed })

@@ -22,11 +22,11 @@ export function gapEnd(log: Log, offset: number): number {
 
 /** The highest base offset in `batches` that follows a gap, for a log that ends at `endOffset`; −1: there is no gap. */
 export function lastGapEnd(batches: Buffer, endOffset: number): number {
-  let [found, nextOffset] = [-1, endOffset]
-  walkBatches(batches, at => {
-    const baseOffset = readBaseOffset(batches, at)
-    if (baseOffset > nextOffset) found = Math.max(found, baseOffset)
-    nextOffset = readLastOffset(batches, at) + 1
+  let [gapEndOffset, nextOffset] = [-1, endOffset]
+  walkBatches(batches, position => {
+    const baseOffset = readBaseOffset(batches, position)
+    if (baseOffset > nextOffset) gapEndOffset = Math.max(gapEndOffset, baseOffset)
+    nextOffset = readLastOffset(batches, position) + 1
   })
-  return found
+  return gapEndOffset
 }

@@ -3,7 +3,7 @@ import type { LastBatch, Log } from '@streambus/storage-log'
 import type { LogCondition, LogReport } from '../rpc/log-report.ts'
 import type { Replica } from './replica.ts'
 
-/** The number of leader epochs in a report. Logs are compared near their ends; further back, by high watermark. */
+/** The maximum number of leader epochs in a report. Older parts of the logs are compared by high watermark. */
 const EPOCHS_MAX = 8
 
 export const OFFLINE_REPORT: LogReport = { ...reportUnreadable(null), condition: 'offline' }
@@ -13,13 +13,21 @@ export function reportReplica(replica: Replica): LogReport {
   const epochs = latestEpochs(log)
   const lastEpoch = epochs.at(-1)?.[0] ?? -1
   const { logStartOffset, logEndOffset: endOffset } = log
-  const deleted = lastEpoch < 0 && log.latestEpoch >= 0 && { deletedEpoch: log.latestEpoch }
-  return { condition: conditionOf(replica), lastEpoch, ...deleted, logStartOffset, endOffset, highWatermark, epochs }
+  const deletedEpochField = lastEpoch < 0 && log.latestEpoch >= 0 && { deletedEpoch: log.latestEpoch }
+  return {
+    condition: conditionOf(replica),
+    lastEpoch,
+    ...deletedEpochField,
+    logStartOffset,
+    endOffset,
+    highWatermark,
+    epochs
+  }
 }
 
 /** The report for a log that is missing or cannot be opened. */
-export function reportUnreadable(last: LastBatch | null): LogReport {
-  const end = { lastEpoch: last?.leaderEpoch ?? -1, endOffset: last?.endOffset ?? 0 }
+export function reportUnreadable(lastBatch: LastBatch | null): LogReport {
+  const end = { lastEpoch: lastBatch?.leaderEpoch ?? -1, endOffset: lastBatch?.endOffset ?? 0 }
   return { condition: 'unreadable', ...end, highWatermark: 0, epochs: [] }
 }
 

@@ -27,46 +27,50 @@ export function createPartitionDirectories(
   isOpen: (topic: string, index: number) => boolean
 ): Promise<void> | null {
   const { directories, idOf, nodeId } = options
-  const missing: NewPartition[] = []
+  const newPartitions: NewPartition[] = []
   for (const name of topics) {
     const topic = image.topicByName(name)
     for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
       if (isOpen(name, index)) continue
       const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
-      if (logDir !== undefined) missing.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
+      if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }
   }
-  return missing.length === 0 ? null : createAll(options, missing)
+  return newPartitions.length === 0 ? null : createAll(options, newPartitions)
 }
 
-async function createAll({ disk, clock }: ReplicaOpenerOptions, missing: readonly NewPartition[]): Promise<void> {
-  for (const logDir of new Set(missing.map(each => each.logDir))) {
-    const inLogDir = missing.filter(each => each.logDir === logDir)
-    const created: string[] = []
+async function createAll({ disk, clock }: ReplicaOpenerOptions, newPartitions: readonly NewPartition[]): Promise<void> {
+  for (const logDir of new Set(newPartitions.map(partition => partition.logDir))) {
+    const partitions = newPartitions.filter(partition => partition.logDir === logDir)
+    const createdPaths: string[] = []
     try {
-      logDir.forgetCheckpoints(inLogDir)
-      const works = inLogDir.map(each => create(disk, each, created))
-      await runInLockstep(clock, works)
-      if (created.length > 0) await syncedDirectory(disk, logDir.path)
+      logDir.forgetCheckpoints(partitions)
+      const tasks = partitions.map(partition => createDirectory(disk, partition, createdPaths))
+      await runInLockstep(clock, tasks)
+      if (createdPaths.length > 0) await syncedDirectory(disk, logDir.path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      for (const path of created) tryDisk(() => disk.removeDirectory(path))
+      for (const path of createdPaths) tryDisk(() => disk.removeDirectory(path))
     }
   }
 }
 
-/** Adds the partition's path to `created`, unless it exists already or cannot be created. */
-function* create(disk: Disk, { logDir, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
+/** Adds the partition's path to `createdPaths`, unless it exists already or cannot be created. */
+function* createDirectory(
+  disk: Disk,
+  { logDir, topic, partition, topicId }: NewPartition,
+  createdPaths: string[]
+): DiskWork {
   const path = logDir.partitionPath(topic, partition)
   if (disk.exists(path)) return
-  const temporary = deletionPath(path, topicId)
+  const temporaryPath = deletionPath(path, topicId)
   try {
-    if (disk.exists(temporary)) disk.removeDirectory(temporary)
-    yield* beginLog(disk, temporary, topicIdFile(topicId))
-    disk.rename(temporary, path)
-    created.push(path)
+    if (disk.exists(temporaryPath)) disk.removeDirectory(temporaryPath)
+    yield* beginLog(disk, temporaryPath, topicIdFile(topicId))
+    disk.rename(temporaryPath, path)
+    createdPaths.push(path)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
-    tryDisk(() => disk.removeDirectory(temporary))
+    tryDisk(() => disk.removeDirectory(temporaryPath))
   }
 }

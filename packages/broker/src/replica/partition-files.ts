@@ -8,7 +8,7 @@ const STRAY_SUFFIX = '-stray'
 /** The limit of a file name on common file systems. The longest topic name and partition index use all of it. */
 const NAME_BYTES_MAX = 255
 
-/** A name for the directory that makes the next start delete it. */
+/** The path to rename a directory to for deletion. The next start deletes any directory with such a name. */
 export function deletionPath(directory: string, topicId: string): string {
   return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
 }
@@ -38,10 +38,10 @@ export function findMarkers(disk: Disk, logDirectory: string): Marker[] {
 
 /** Shortens the topic name where the suffix would not fit, as Kafka does; topic id and partition keep it unique. */
 function withSuffix(directory: string, suffix: string): string {
-  const excess = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - NAME_BYTES_MAX
-  if (excess <= 0) return directory + suffix
+  const excessLength = directory.length - directory.lastIndexOf('/') - 1 + suffix.length - NAME_BYTES_MAX
+  if (excessLength <= 0) return directory + suffix
   const topicEnd = directory.lastIndexOf('-')
-  return directory.slice(0, topicEnd - excess) + directory.slice(topicEnd) + suffix
+  return directory.slice(0, topicEnd - excessLength) + directory.slice(topicEnd) + suffix
 }
 
 /** The quarantine name for the records from `offset` on that the unclean election of `leaderEpoch` has discarded. */
@@ -49,7 +49,7 @@ export function discardedPath(directory: string, topicId: string, leaderEpoch: n
   return withSuffix(directory, `.${topicId}.epoch-${leaderEpoch}.offset-${offset}${STRAY_SUFFIX}`)
 }
 
-/** The first quarantine name that is free. */
+/** Returns the first unused path for a stray partition directory. */
 function strayPath(disk: Disk, directory: string, topicId: string): string {
   for (let count = 1; ; count++) {
     const path = withSuffix(directory, `.${topicId}${count === 1 ? '' : `.${count}`}${STRAY_SUFFIX}`)
@@ -62,36 +62,36 @@ function strayPath(disk: Disk, directory: string, topicId: string): string {
  * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
  */
 export function setAside(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
-  const renamed = reason === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
-  if (reason === 'deleted') disk.removeDirectory(renamed)
-  // An operator may have removed it while the broker was running.
-  if (!disk.exists(directory)) return renamed
+  const newPath = reason === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
+  if (reason === 'deleted') disk.removeDirectory(newPath)
+  // An operator may have removed the directory while the broker was running.
+  if (!disk.exists(directory)) return newPath
   try {
-    disk.rename(directory, renamed)
+    disk.rename(directory, newPath)
   } catch (error) {
     if (!mayBeInUse(error)) throw error
     // A slow consumer, a running fsync or the log cleaner still has a file of the closed log open.
     moveOpenDirectory(disk, {
       from: directory,
-      to: renamed,
+      to: newPath,
       trash: deletionPath(directory, `empty.${topicId}`),
       reason
     })
   }
-  return renamed
+  return newPath
 }
 
 /** Like `setAside`, and fsyncs the log directory. */
 export function setAsideDurably(disk: Disk, directory: string, topicId: string, reason: RemovalReason): string {
-  const renamed = setAside(disk, directory, topicId, reason)
+  const newPath = setAside(disk, directory, topicId, reason)
   disk.syncDirectory(parentOf(directory))
-  return renamed
+  return newPath
 }
 
 /** The directories of interrupted deletions. */
 export function findDeleted(disk: Disk, logDirectory: string): { readonly path: string; readonly topicId: string }[] {
-  const deleted = disk.list(logDirectory).filter(entry => entry.isDirectory && entry.name.endsWith(DELETED_SUFFIX))
-  return deleted.map(({ name }) => ({
+  const entries = disk.list(logDirectory).filter(entry => entry.isDirectory && entry.name.endsWith(DELETED_SUFFIX))
+  return entries.map(({ name }) => ({
     path: `${logDirectory}/${name}`,
     topicId: name.slice(name.lastIndexOf('.') + 1, -DELETED_SUFFIX.length)
   }))
@@ -107,7 +107,7 @@ interface DirectoryMove {
   readonly reason: RemovalReason
 }
 
-const REASONS: readonly RemovalReason[] = ['deleted', 'stray']
+const REMOVAL_REASONS: readonly RemovalReason[] = ['deleted', 'stray']
 const markerOf = (reason: RemovalReason): string => `.set-aside-${reason}`
 
 /**
@@ -133,5 +133,5 @@ function moveOpenDirectory(disk: Disk, { from, to, trash, reason }: DirectoryMov
 
 /** Why a directory was being moved when the broker crashed; null for any other directory. */
 export function interruptedMove(disk: Disk, directory: string): RemovalReason | null {
-  return REASONS.find(reason => disk.exists(`${directory}/${markerOf(reason)}`)) ?? null
+  return REMOVAL_REASONS.find(reason => disk.exists(`${directory}/${markerOf(reason)}`)) ?? null
 }

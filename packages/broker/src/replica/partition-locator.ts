@@ -32,7 +32,7 @@ export function throwIfMoved(disk: Disk, path: string, topicId: string): void {
   throw new PartitionMissing(`${path} was moved to a log directory that is missing: ${remedy}`)
 }
 
-/** Topic ids are random, so two that differ in so few of their 22 characters are one id with corrupt bytes. */
+/** Topic ids are random, so ids that differ in at most this many of 22 characters are the same id, corrupted. */
 const CORRUPT_CHARACTERS_MAX = 4
 
 export function isSameTopic(storedId: string, topicId: string): boolean {
@@ -80,39 +80,39 @@ export class PartitionLocator {
    */
   find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
     const { directories, idOf, lostIds } = this.#options
-    const copies = this.#copies(topic, index)
-    const assigned = directories.find(directory => idOf(directory) === directoryId)
-    const logDir = copies.find(({ directory }) => directory === assigned)
-    if (logDir !== undefined) {
+    const copies = this.#findCopies(topic, index)
+    const assignedDir = directories.find(directory => idOf(directory) === directoryId)
+    const location = copies.find(({ directory }) => directory === assignedDir)
+    if (location !== undefined) {
       for (const { directory } of copies) {
-        if (directory !== assigned) this.#setAside(directory.partitionPath(topic.name, index), topic.id)
+        if (directory !== assignedDir) this.#quarantine(directory.partitionPath(topic.name, index), topic.id)
       }
-      return logDir
+      return location
     }
     const isUnassigned = directoryId === undefined || directoryId === '' || lostIds.has(directoryId)
-    if (assigned === undefined && !isUnassigned) throw this.#missing(topic, index, directoryId)
-    const [copy, second] = copies
-    if (copy !== undefined && second !== undefined) {
+    if (assignedDir === undefined && !isUnassigned) throw this.#missingLogDirError(topic, index, directoryId)
+    const [copy, secondCopy] = copies
+    if (copy !== undefined && secondCopy !== undefined) {
       const paths = copies.map(({ directory }) => directory.path).join(' and ')
-      const both = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
-      throw new PartitionMissing(`${both}: move one of them out of log.dirs and restart`)
+      const problem = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
+      throw new PartitionMissing(`${problem}: move one of them out of log.dirs and restart`)
     }
     // An operator has moved the partition while the broker was down.
     if (copy !== undefined) return copy
     if (directoryId === undefined) {
-      const nowhere = `no log directory holds ${topic.name}-${index}`
-      throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
+      const problem = `no log directory holds ${topic.name}-${index}`
+      throw new PartitionMissing(`${problem}: restore that log directory and restart, or delete the topic`)
     }
-    if (assigned !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, assigned)
+    if (assignedDir !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, assignedDir)
     // The partition is new, or the broker crashed before creating it.
-    return assigned === undefined ? null : { directory: assigned, exists: false, hasTopicId: false }
+    return assignedDir === undefined ? null : { directory: assignedDir, exists: false, hasTopicId: false }
   }
 
   /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
-  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, assigned?: LogDirectory): void {
+  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, assignedDir?: LogDirectory): void {
     if (partitions[index]?.replicas.length !== 1) return
-    const listing = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
-    const logDir = listing.find(directory => directory === assigned) ?? listing[0]
+    const candidateDirs = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
+    const logDir = candidateDirs.find(directory => directory === assignedDir) ?? candidateDirs[0]
     if (logDir === undefined) return
     const path = logDir.partitionPath(name, index)
     // A move between log directories has its own message and remedy.
@@ -121,41 +121,41 @@ export class PartitionLocator {
     throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)
   }
 
-  #copies(topic: TopicImage, index: number): PartitionLocation[] {
+  #findCopies(topic: TopicImage, index: number): PartitionLocation[] {
     const { disk, directories } = this.#options
     return directories.flatMap(directory => {
       const path = directory.partitionPath(topic.name, index)
       if (!disk.exists(path)) return []
       const id = readTopicId(disk, path)
-      const interrupted = interruptedMove(disk, path)
-      if (interrupted === 'deleted') return this.#delete(path, id ?? topic.id)
-      if (interrupted === 'stray') return this.#setAside(path, id ?? topic.id)
+      const removalReason = interruptedMove(disk, path)
+      if (removalReason === 'deleted') return this.#delete(path, id ?? topic.id)
+      if (removalReason === 'stray') return this.#quarantine(path, id ?? topic.id)
       if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
       if (id !== topic.id) throwIfCaseDiffers(disk, path)
       if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
-      // A corrupt id, or a topic that the metadata does not know: quarantined.
-      return this.#setAside(path, id)
+      // The id is corrupt or belongs to an unknown topic, so the directory is quarantined.
+      return this.#quarantine(path, id)
     })
   }
 
   #delete(path: string, topicId: string): [] {
-    const renamed = setAsideDurably(this.#options.disk, path, topicId, 'deleted')
-    this.#deletions?.onDeleted(renamed, topicId)
+    const deletedPath = setAsideDurably(this.#options.disk, path, topicId, 'deleted')
+    this.#deletions?.onDeleted(deletedPath, topicId)
     return []
   }
 
-  #setAside(path: string, topicId: string): [] {
+  #quarantine(path: string, topicId: string): [] {
     const { disk, onStray } = this.#options
     onStray(setAsideDurably(disk, path, topicId, 'stray'))
     return []
   }
 
-  #missing(topic: TopicImage, index: number, directoryId: string): PartitionMissing {
+  #missingLogDirError(topic: TopicImage, index: number, directoryId: string): PartitionMissing {
     const { directories, idOf } = this.#options
-    const existing = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
-    const what = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${existing}`
+    const logDirsText = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
+    const problem = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${logDirsText}`
     const remedy = `if it is permanently lost, set log.dirs.lost=${directoryId} to recreate its partitions empty`
-    return new PartitionMissing(`${what}: mount it again or add it to log.dirs, and restart; ${remedy}`)
+    return new PartitionMissing(`${problem}: mount it again or add it to log.dirs, and restart; ${remedy}`)
   }
 }
 
@@ -167,7 +167,7 @@ function throwIfCaseDiffers(disk: Disk, path: string): void {
   const name = path.slice(path.lastIndexOf('/') + 1)
   const names = disk.list(parentOf(path)).map(entry => entry.name)
   if (names.includes(name)) return
-  const other = names.find(each => each.toLowerCase() === name.toLowerCase())
-  const message = `${path} is the directory ${other}, because the file system ignores case: delete one of the two topics`
+  const actualName = names.find(each => each.toLowerCase() === name.toLowerCase())
+  const message = `${path} is the directory ${actualName}, because the file system ignores case: delete one of the two topics`
   throw new DiskError({ code: 'EEXIST', operation: 'mkdir', path, message })
 }

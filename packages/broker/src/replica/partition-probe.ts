@@ -1,7 +1,7 @@
 // Interface through which partitions report appends, fetches and errors to the metrics.
 import type { CodecName } from '@streambus/protocol/records'
 
-/** What the partitions of one topic report, once per batch, or per request and partition. */
+/** Receives the events of one topic's partitions, once per batch or once per partition of a request. */
 export interface TopicProbe {
   /** A produced batch was appended, with its original size and codec. Not called for duplicates. */
   produced(records: number, bytes: number, codec: CodecName): void
@@ -23,9 +23,9 @@ export interface TopicProbe {
   gone(): void
 }
 
-/** What the data path reports. */
+/** Receives the events of Produce and Fetch requests for the metrics. */
 export interface PartitionProbe {
-  /** Called once for each topic. */
+  /** Creates the probe of a topic. Called once for each topic. */
   forTopic(name: string): TopicProbe
   /** A Produce request has completed, even if it has no response (acks=0). */
   produceHandled(acks: number): void

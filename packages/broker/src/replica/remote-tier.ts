@@ -32,7 +32,7 @@ export interface RemoteBatches {
   }[]
 }
 
-/** Methods use the cache only. If it lacks something, they start the download and throw RemoteMiss. */
+/** Reads remote segments from the cache. On a cache miss, a method starts the download and throws RemoteMiss. */
 export interface RemoteTier {
   /** Throws RemoteMiss unless `read` can be served from the cache. */
   prepare(range: RemoteRange): void
@@ -75,19 +75,19 @@ export class RemoteMiss extends SegmentOffline {
   }
 }
 
-function noStore(): never {
+function throwNoStore(): never {
   throw new RemoteMiss(new Error('set remote.storage.url on this broker, as on the others'), null)
 }
 
-/** For a broker without `remote.storage.url`, which must not hide the remote records of its partitions. */
+/** The tier of a broker without `remote.storage.url`. Reads fail, so that remote records are not silently skipped. */
 export const NO_REMOTE_TIER: RemoteTier = {
-  prepare: noStore,
-  read: noStore,
-  findTimestamp: noStore,
-  findMaxTimestamp: noStore,
-  epochAt: noStore,
-  epochEnd: noStore,
-  findUnread: noStore,
-  timestampNear: noStore,
+  prepare: throwNoStore,
+  read: throwNoStore,
+  findTimestamp: throwNoStore,
+  findMaxTimestamp: throwNoStore,
+  epochAt: throwNoStore,
+  epochEnd: throwNoStore,
+  findUnread: throwNoStore,
+  timestampNear: throwNoStore,
   countRecords: ({ startOffset, endOffset }) => ({ records: endOffset - startOffset, isExact: false })
 }

@@ -64,12 +64,12 @@ export class ReplicaManager {
   /** Called when partitions may have come online without a metadata change. */
   onReopened: (() => void) | null = null
   readonly #options: ReplicaManagerOptions
-  readonly #byName = new Map<string, TopicEntry>()
-  readonly #byId = new Map<string, TopicEntry>()
+  readonly #topicsByName = new Map<string, TopicEntry>()
+  readonly #topicsById = new Map<string, TopicEntry>()
   /** Ids of topics with partitions that could not be opened for lack of disk space. */
   readonly #topicsToRetry = new Set<string>()
   /** Partitions with corrupt logs, by topic id and index. */
-  readonly #corrupt = new Map<string, CorruptLog>()
+  readonly #corruptLogs = new Map<string, CorruptLog>()
   /** Leaderships that have, or recently had, waiters. */
   readonly #withWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
@@ -91,7 +91,7 @@ export class ReplicaManager {
   }
 
   find(topic: string, index: number): Replica | undefined {
-    return this.#byName.get(topic)?.partitions[index]?.replica
+    return this.#topicsByName.get(topic)?.partitions[index]?.replica
   }
 
   /**
@@ -99,22 +99,22 @@ export class ReplicaManager {
    * client knows (KIP-320); −1 skips the check.
    */
   leader(topic: string, index: number, epoch = -1): Leadership | NotLeaderError {
-    const entry = this.#byName.get(topic)
+    const entry = this.#topicsByName.get(topic)
     return entry === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : leaderIn(entry, index, epoch)
   }
 
   leaderById(topicId: string, index: number, epoch = -1): Leadership | NotLeaderError {
-    const entry = this.#byId.get(topicId)
+    const entry = this.#topicsById.get(topicId)
     return entry === undefined ? 'UNKNOWN_TOPIC_ID' : leaderIn(entry, index, epoch)
   }
 
   nameOf(topicId: string): string | undefined {
-    return this.#byId.get(topicId)?.name
+    return this.#topicsById.get(topicId)?.name
   }
 
   /** The local follower of a partition, for consumers that fetch from the nearest replica. */
   followerReader(topic: string, index: number, epoch = -1): FollowerReader | NotLeaderError {
-    const hosted = this.#byName.get(topic)?.partitions[index]
+    const hosted = this.#topicsByName.get(topic)?.partitions[index]
     if (hosted == null || hosted.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
     if (epoch >= 0 && epoch < hosted.followedEpoch) return 'FENCED_LEADER_EPOCH'
     if (epoch > hosted.followedEpoch) return 'UNKNOWN_LEADER_EPOCH'
@@ -124,17 +124,17 @@ export class ReplicaManager {
 
   /** The partition exists and its log cannot be used. */
   isOffline(topic: string, index: number): boolean {
-    return this.#byName.get(topic)?.partitions[index] === null
+    return this.#topicsByName.get(topic)?.partitions[index] === null
   }
 
   *all(): IterableIterator<Replica> {
-    for (const { partitions } of this.#byName.values()) {
+    for (const { partitions } of this.#topicsByName.values()) {
       for (const hosted of partitions) if (hosted != null) yield hosted.replica
     }
   }
 
   *leaderships(): IterableIterator<Leadership> {
-    for (const { partitions } of this.#byName.values()) {
+    for (const { partitions } of this.#topicsByName.values()) {
       for (const hosted of partitions) if (hosted != null && hosted.leadership !== null) yield hosted.leadership
     }
   }
@@ -156,19 +156,19 @@ export class ReplicaManager {
 
   /** Partitions that exist and whose log cannot be used. */
   *offline(): IterableIterator<{ topic: string; index: number }> {
-    for (const { name, partitions } of this.#byName.values()) {
+    for (const { name, partitions } of this.#topicsByName.values()) {
       for (const [index, partition] of partitions.entries()) if (partition === null) yield { topic: name, index }
     }
   }
 
   /** Replicated partitions whose local log is corrupt. */
   *corruptPartitions(): IterableIterator<CorruptPartition> {
-    for (const [key, { topicId, index }] of this.#corrupt) {
-      const entry = this.#byId.get(topicId)
+    for (const [key, { topicId, index }] of this.#corruptLogs) {
+      const entry = this.#topicsById.get(topicId)
       const hosted = entry?.partitions[index]
       const image = entry?.image.partitions[index]
       const isRepaired = hosted === undefined || hosted?.replica.needsResync === false
-      if (entry === undefined || image === undefined || isRepaired) this.#corrupt.delete(key)
+      if (entry === undefined || image === undefined || isRepaired) this.#corruptLogs.delete(key)
       else if (image.replicas.length > 1) {
         yield {
           topicId,
@@ -184,16 +184,18 @@ export class ReplicaManager {
    * Reports a log for an election. Null unless the partition is leaderless, because only then the log does not change.
    */
   describeLog(topicId: string, index: number): LogReport | null {
-    const entry = this.#byId.get(topicId)
+    const entry = this.#topicsById.get(topicId)
     const hosted = entry?.partitions[index]
     if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
-    const corrupt = this.#corrupt.get(keyOf(entry, { index }))
-    if (corrupt === undefined) return OFFLINE_REPORT
+    const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
+    if (corruptLog === undefined) return OFFLINE_REPORT
     try {
       const [path] = this.#remover.pathsOf(entry, index)
-      return (corrupt.report ??= reportUnreadable(path === undefined ? null : findLastBatch(this.#options.disk, path)))
+      return (corruptLog.report ??= reportUnreadable(
+        path === undefined ? null : findLastBatch(this.#options.disk, path)
+      ))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       return OFFLINE_REPORT
@@ -203,7 +205,7 @@ export class ReplicaManager {
   /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
   resetCorruptReplicas(): void {
     for (const { topicId, image, step } of this.corruptPartitions()) {
-      if (step === 'replace') this.#resetReplica(this.#byId.get(topicId) as TopicEntry, image)
+      if (step === 'replace') this.#resetReplica(this.#topicsById.get(topicId) as TopicEntry, image)
     }
   }
 
@@ -246,9 +248,9 @@ export class ReplicaManager {
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    const created = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
+    const creation = createPartitionDirectories(this.#options, image, topics, this.#isAssigned.bind(this))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
-    return created === null ? apply() : created.then(apply).then(() => {})
+    return creation === null ? apply() : creation.then(apply).then(() => {})
   }
 
   /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
@@ -265,8 +267,8 @@ export class ReplicaManager {
     this.#image = image
     for (const name of topics) {
       const topic = image.topicByName(name)
-      const existing = this.#byName.get(name)
-      if (existing !== undefined && existing.id !== topic?.id) yield* this.#deleteTopic(existing)
+      const entry = this.#topicsByName.get(name)
+      if (entry !== undefined && entry.id !== topic?.id) yield* this.#deleteTopic(entry)
       if (topic !== undefined) yield* this.#update(topic)
     }
   }
@@ -281,9 +283,9 @@ export class ReplicaManager {
 
   /** Reopens the partitions that failed for lack of disk space. Corrupt ones stay offline. */
   retryOffline(): void {
-    const waiting = [...this.#topicsToRetry]
+    const topicIds = [...this.#topicsToRetry]
     this.#topicsToRetry.clear()
-    for (const entry of waiting.map(id => this.#byId.get(id))) {
+    for (const entry of topicIds.map(id => this.#topicsById.get(id))) {
       if (entry === undefined) continue
       // Use the latest image, because another broker may have been elected since.
       const { image: topic } = entry
@@ -293,7 +295,7 @@ export class ReplicaManager {
         entry.partitions[partition.index] = this.#opener.syncingNow(() => this.#open(entry, partition, settings))
       }
     }
-    if (waiting.length > 0) this.onReopened?.()
+    if (topicIds.length > 0) this.onReopened?.()
   }
 
   /**
@@ -323,12 +325,12 @@ export class ReplicaManager {
 
   *#update(topic: TopicImage): Generator<void, void> {
     const settings = this.#options.settingsOf(topic)
-    let entry = this.#byName.get(topic.name)
+    let entry = this.#topicsByName.get(topic.name)
     if (entry === undefined) {
       const { id, name } = topic
       entry = { id, name, image: topic, probe: this.#options.probe.forTopic(name), partitions: [], partitionCount: 0 }
-      this.#byName.set(topic.name, entry)
-      this.#byId.set(topic.id, entry)
+      this.#topicsByName.set(topic.name, entry)
+      this.#topicsById.set(topic.id, entry)
     }
     const before = entry.image
     entry.image = topic
@@ -353,7 +355,7 @@ export class ReplicaManager {
           this.#opener.reportLogDir(existing.replica)
         existing.replica.updateSettings(settings)
         existing.replica.updateRemote(this.#remoteOf(entry.id, index))
-        entry.partitions[index] = this.#withRole(entry, existing, partition)
+        entry.partitions[index] = this.#tryApplyRole(entry, existing, partition)
       }
       yield
     }
@@ -389,18 +391,19 @@ export class ReplicaManager {
   }
 
   #isAssigned(topic: string, index: number): boolean {
-    return this.#byName.get(topic)?.partitions[index] !== undefined
+    return this.#topicsByName.get(topic)?.partitions[index] !== undefined
   }
 
   /** Opens a replica and applies its role. Returns null if the replica is offline. */
   #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): HostedPartition | null {
     const { index } = image
-    const onCorruption = (): void => void this.#corrupt.set(keyOf(entry, image), { topicId: entry.id, index })
+    const onCorruption = (): void =>
+      void this.#corruptLogs.set(partitionKey(entry, image), { topicId: entry.id, index })
     try {
       const remote = this.#remoteOf(entry.id, index)
       const replica = this.#opener.open(entry, image, settings, { remote, onCorruption })
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
-      return this.#withRole(entry, hosted, image)
+      return this.#tryApplyRole(entry, hosted, image)
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
@@ -413,7 +416,7 @@ export class ReplicaManager {
   }
 
   /** Makes the replica leader or follower. Returns null if that takes it offline. */
-  #withRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
+  #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
       applyRole(hosted, image, this.#options, this.#withWaiters)
       return hosted
@@ -427,13 +430,13 @@ export class ReplicaManager {
   }
 
   #markUnreadable(entry: TopicEntry, { index, leaderEpoch }: PartitionImage): void {
-    this.#corrupt.set(keyOf(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
+    this.#corruptLogs.set(partitionKey(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
   }
 
   #takeOffline(topic: string, index: number, error: Error): void {
-    const entry = this.#byName.get(topic)
+    const entry = this.#topicsByName.get(topic)
     const hosted = entry?.partitions[index]
-    // `#withRole` handles a replica that is still being opened.
+    // `#tryApplyRole` handles a replica that is still being opened.
     if (entry === undefined || hosted == null) return
     entry.partitions[index] = null
     this.#closeForRecovery(entry, hosted, error)
@@ -449,8 +452,8 @@ export class ReplicaManager {
 
   /** The first step closes all replicas of the topic. */
   *#deleteTopic(entry: TopicEntry): Generator<void, void> {
-    this.#byName.delete(entry.name)
-    this.#byId.delete(entry.id)
+    this.#topicsByName.delete(entry.name)
+    this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)
     entry.probe.gone()
     for (const hosted of entry.partitions) if (hosted != null) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION')
@@ -458,7 +461,7 @@ export class ReplicaManager {
   }
 
   #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
-    return this.#options.replication !== undefined && this.#corrupt.has(keyOf(topic, partition))
+    return this.#options.replication !== undefined && this.#corruptLogs.has(partitionKey(topic, partition))
   }
 
   #repairStepFor(topic: TopicImage, partition: PartitionImage, hosted: HostedPartition | null): RepairStep {
@@ -468,7 +471,7 @@ export class ReplicaManager {
       nodeId,
       repairState,
       isUnreadable: hosted === null,
-      unreadableEpoch: this.#corrupt.get(keyOf(topic, partition))?.unreadableEpoch,
+      unreadableEpoch: this.#corruptLogs.get(partitionKey(topic, partition))?.unreadableEpoch,
       minInSync: settingsOf(topic).minInsyncReplicas
     })
   }
@@ -478,7 +481,7 @@ export class ReplicaManager {
     const { index } = partition
     mark('a corrupt replica is reset')
     this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
-    this.#corrupt.delete(keyOf(entry, partition))
+    this.#corruptLogs.delete(partitionKey(entry, partition))
     entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))
   }
 
@@ -518,6 +521,6 @@ function leaderIn(
   return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }
 
-function keyOf({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
+function partitionKey({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
   return `${id}/${index}`
 }

@@ -10,10 +10,10 @@ import type { ReplicaManager } from './replica-manager.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 import type { DirectorySwitch } from './switch-directory.ts'
 
-/** The switch blocks the event loop while it copies and fsyncs the rest, which is at most this much. */
+/** The most bytes that may remain uncopied when the copy replaces the log. That step blocks the event loop. */
 const SWITCH_BYTES_MAX = 4 * 1024 * 1024
 /** Bounds the dirty pages that a producer's fsync on the target disk may have to wait for. */
-const SYNC_BYTES = 8 * 1024 * 1024
+const FSYNC_INTERVAL_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 1_000
 
 export type MoveError = 'UNKNOWN_TOPIC_OR_PARTITION' | 'REPLICA_NOT_AVAILABLE' | 'KAFKA_STORAGE_ERROR'
@@ -40,7 +40,7 @@ export class ReplicaMover {
   /** The pending moves, by topic id and partition. */
   readonly #moves = new Map<string, DirectorySwitch>()
   /** The directories with changes that `sync` has not fsynced. */
-  readonly #changed = new Set<string>()
+  readonly #unsyncedDirs = new Set<string>()
   #queue: Promise<void> = Promise.resolve()
   #timer: Timer | null = null
   #isStopped = false
@@ -58,9 +58,9 @@ export class ReplicaMover {
         const replica = partitions.find(topic, index)
         if (kind === 'future') {
           this.move(topic, index, directory)
-          if (this.#moves.get(keyOf({ topicId, index }))?.target !== directory) this.#discard(path, topicId)
+          if (this.#moves.get(keyOf({ topicId, index }))?.target !== directory) this.#deleteDirectory(path, topicId)
         } else if (replica !== undefined) this.#enqueue(() => this.#removeMarker(replica, path))
-        else if (!partitions.isOffline(topic, index)) this.#discard(path, topicId)
+        else if (!partitions.isOffline(topic, index)) this.#deleteDirectory(path, topicId)
       }
     }
   }
@@ -71,7 +71,7 @@ export class ReplicaMover {
     this.#timer?.cancel()
   }
 
-  /** Starts a move, which replaces a pending one. A move to the replica's own directory only cancels. */
+  /** Starts a move, which replaces a pending one. A move to the current directory cancels the pending move. */
   move(topic: string, index: number, target: LogDirectory): MoveError | null {
     const { disk, image, partitions } = this.#options
     const replica = partitions.find(topic, index)
@@ -80,16 +80,16 @@ export class ReplicaMover {
       if (partitions.isOffline(topic, index)) return 'KAFKA_STORAGE_ERROR'
       return image.topicByName(topic)?.partitions[index] ? 'REPLICA_NOT_AVAILABLE' : 'UNKNOWN_TOPIC_OR_PARTITION'
     }
-    const pending = this.#moves.get(keyOf(replica))
-    if (pending?.replica === replica && pending.target === target) return null
-    if (pending !== undefined) this.#drop(pending)
+    const pendingMove = this.#moves.get(keyOf(replica))
+    if (pendingMove?.replica === replica && pendingMove.target === target) return null
+    if (pendingMove !== undefined) this.#removeMove(pendingMove)
     if (target === source) return null
     try {
       const path = markerPath(target.partitionPath(topic, index), replica.topicId, 'future')
-      this.#check(replica, target, this.#bytesNeeded(replica, path))
+      this.#checkMove(replica, target, this.#bytesNeeded(replica, path))
       disk.makeDirectory(path)
       const move = { replica, source, target, copy: new LogCopy(disk, replica.log, path) }
-      this.#changed.add(target.path)
+      this.#unsyncedDirs.add(target.path)
       this.#moves.set(keyOf(replica), move)
       this.#enqueue(() => this.#run(move))
       return null
@@ -102,12 +102,12 @@ export class ReplicaMover {
 
   /** Resolves when the moves and cancellations so far survive a power loss. A failed fsync is fatal. */
   async sync(): Promise<void> {
-    const paths = [...this.#changed]
-    this.#changed.clear()
+    const paths = [...this.#unsyncedDirs]
+    this.#unsyncedDirs.clear()
     await Promise.all(paths.map(path => syncedDirectory(this.#options.disk, path))).catch(this.#options.onFatal)
   }
 
-  /** The unfinished copies in `directory`. */
+  /** The moves whose future replicas are in `directory`. */
   futuresIn(directory: LogDirectory): DirectorySwitch[] {
     return [...this.#moves.values()].filter(({ replica, target }) => target === directory && !replica.isClosed)
   }
@@ -124,21 +124,21 @@ export class ReplicaMover {
       // After a crash during the switch, the metadata decides between the two copies.
       await this.#recordDirectory(replica)
       // Earlier moves may have taken the space, and a copy that fills the target stops its producers.
-      if (this.#isActive(move)) this.#check(replica, target, this.#bytesNeeded(replica, move.copy.directory))
+      if (this.#isActive(move)) this.#checkMove(replica, target, this.#bytesNeeded(replica, move.copy.directory))
       while (this.#isActive(move) && !(await this.#catchUp(move)));
     } catch (error) {
       if (!isUnreadable(error)) throw error
       failure = error
     }
-    if (!this.#isActive(move)) return this.#drop(move)
-    failure ??= this.#switch(move)
+    if (!this.#isActive(move)) return this.#removeMove(move)
+    failure ??= this.#switchToCopy(move)
     if (this.#isStopped) return
-    this.#drop(move)
+    this.#removeMove(move)
     this.#options.onEnded(replica, target, failure)
     await this.#removeMarker(replica, marker)
   }
 
-  /** One pass over the log. True: the copy is close enough for the switch. */
+  /** Makes one copy pass over the log. Returns true if the copy has caught up enough to replace the log. */
   async #catchUp(move: DirectorySwitch): Promise<boolean> {
     const { replica, source, target, copy } = move
     const { bytesPerSecond, stateOf } = this.#options
@@ -146,21 +146,21 @@ export class ReplicaMover {
     let unsyncedBytes = 0
     for (const bytes of isStalled() ? [] : copy.pass(() => Math.ceil(bytesPerSecond() / 10))) {
       unsyncedBytes += bytes
-      if (unsyncedBytes >= SYNC_BYTES) await copy.sync()
-      unsyncedBytes %= SYNC_BYTES
-      await this.#pause(Math.floor((bytes * 1000) / bytesPerSecond()))
+      if (unsyncedBytes >= FSYNC_INTERVAL_BYTES) await copy.sync()
+      unsyncedBytes %= FSYNC_INTERVAL_BYTES
+      await this.#sleep(Math.floor((bytes * 1000) / bytesPerSecond()))
       if (!this.#isActive(move) || isStalled()) break
-      this.#check(replica, target, 0)
+      this.#checkMove(replica, target, 0)
     }
     if (this.#isActive(move)) await copy.sync()
     if (!isStalled()) return replica.log.sizeBytes - copy.progress.sizeBytes <= SWITCH_BYTES_MAX
-    await this.#pause(RETRY_MS)
+    await this.#sleep(RETRY_MS)
     return false
   }
 
-  #switch(move: DirectorySwitch): Error | null {
+  #switchToCopy(move: DirectorySwitch): Error | null {
     try {
-      this.#check(move.replica, move.target, 0)
+      this.#checkMove(move.replica, move.target, 0)
     } catch (error) {
       return error as DiskError
     }
@@ -182,7 +182,7 @@ export class ReplicaMover {
     return space.availableBytes - rejectThresholdBytes(space, this.#options.refuseBytes())
   }
 
-  /** The files of an interrupted copy in `path` are deleted before the new one begins. */
+  /** The disk space that the copy needs: the log's size, minus an interrupted copy in `path`, which is deleted. */
   #bytesNeeded({ log }: Replica, path: string): number {
     const { disk } = this.#options
     const files = disk.exists(path) ? disk.list(path) : []
@@ -190,7 +190,7 @@ export class ReplicaMover {
   }
 
   /** Throws DiskError if the move cannot succeed. */
-  #check(replica: Replica, target: LogDirectory, neededBytes: number): void {
+  #checkMove(replica: Replica, target: LogDirectory, neededBytes: number): void {
     const { stateOf } = this.#options
     const fail = (code: string, message: string): never => {
       throw new DiskError({ code, operation: 'move', path: target.path, message })
@@ -204,15 +204,15 @@ export class ReplicaMover {
     return !this.#isStopped && !move.replica.isClosed && this.#moves.get(keyOf(move.replica)) === move
   }
 
-  #drop(move: DirectorySwitch): void {
+  #removeMove(move: DirectorySwitch): void {
     if (this.#isStopped || this.#moves.get(keyOf(move.replica)) !== move) return
     this.#moves.delete(keyOf(move.replica))
-    this.#discard(move.copy.directory, move.replica.topicId)
+    this.#deleteDirectory(move.copy.directory, move.replica.topicId)
   }
 
   async #removeMarker(replica: Replica, path: string): Promise<void> {
     await this.#recordDirectory(replica)
-    if (!this.#isStopped) this.#discard(path, replica.topicId)
+    if (!this.#isStopped) this.#deleteDirectory(path, replica.topicId)
   }
 
   /** Resolves when the metadata has the replica's directory, or that no longer matters. */
@@ -223,17 +223,17 @@ export class ReplicaMover {
       const logDir = partitions.logDirOf(replica)
       const partition = image.topicById(topicId)?.partitions[index]
       if (logDir === undefined || partition?.directories?.[partition.replicas.indexOf(nodeId)] === idOf(logDir)) return
-      await (attempt % 2 === 0 ? assign({ topicId, index, directoryId: idOf(logDir) }) : this.#pause(RETRY_MS))
+      await (attempt % 2 === 0 ? assign({ topicId, index, directoryId: idOf(logDir) }) : this.#sleep(RETRY_MS))
     }
   }
 
   /** Deletes a directory. If it cannot be renamed now, the next start finds it again. */
-  #discard(path: string, topicId: string): void {
+  #deleteDirectory(path: string, topicId: string): void {
     const { disk, partitions } = this.#options
     try {
       if (!disk.exists(path)) return
       partitions.deleteLater(setAside(disk, path, topicId, 'deleted'), topicId)
-      this.#changed.add(parentOf(path))
+      this.#unsyncedDirs.add(parentOf(path))
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
     }
@@ -242,7 +242,7 @@ export class ReplicaMover {
   /**
    * Sleeps for at most a second, so that a cancellation or a new rate takes effect soon. Never resolves after `stop`.
    */
-  #pause(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise(resolve => {
       if (!this.#isStopped) this.#timer = this.#options.clock.after(Math.min(ms, RETRY_MS), resolve)
     })

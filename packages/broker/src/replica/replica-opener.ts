@@ -63,10 +63,10 @@ export class ReplicaOpener {
   readonly #options: ReplicaOpenerOptions
   readonly #locator: PartitionLocator
   readonly #onTruncationFailed: TruncationListener
-  readonly #byDirectory: ReadonlyMap<LogDirectory, Set<Replica>>
+  readonly #replicasByDir: ReadonlyMap<LogDirectory, Set<Replica>>
   readonly #assignments: DirectoryAssignment[] = []
   /** The directories of logs that this process has closed uncleanly, and opens again. */
-  readonly #unclean = new Set<string>()
+  readonly #uncleanLogPaths = new Set<string>()
   #isSyncingNow = false
 
   constructor(options: ReplicaOpenerOptions, deletions: Deletions, onTruncationFailed: TruncationListener) {
@@ -75,7 +75,7 @@ export class ReplicaOpener {
     this.#onTruncationFailed = onTruncationFailed
     this.recoverySyncs = new RecoverySyncs(options.clock)
     this.#locator = new PartitionLocator(options, deletions)
-    this.#byDirectory = new Map(directories.map(directory => [directory, new Set()]))
+    this.#replicasByDir = new Map(directories.map(directory => [directory, new Set()]))
     for (const { journal } of directories) {
       journal.limitTo(openFiles.max / 2 / directories.length)
       journal.batchWith(write => afterTurn(options.clock, write))
@@ -96,15 +96,15 @@ export class ReplicaOpener {
     if (!exists) throwIfLost(directory, image, this.#options.nodeId)
     if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
     if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
-    const checked = this.#options.checkedLog?.(directory)
+    const checkedLog = this.#options.checkedLog?.(directory)
     const log = Log.open({
       ...this.#logOptions(logDir, topic.name, index, settings),
       ...logDir.checkpointOf(topic.name, index),
-      ...(checked == null
-        ? { cleanStart: logDir.cleanStart && !this.#unclean.has(directory) }
-        : { ...checked, cleanStart: true })
+      ...(checkedLog == null
+        ? { cleanStart: logDir.cleanStart && !this.#uncleanLogPaths.has(directory) }
+        : { ...checkedLog, cleanStart: true })
     })
-    this.#unclean.delete(directory)
+    this.#uncleanLogPaths.delete(directory)
     this.recoverySyncs.add(log)
     dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
@@ -124,7 +124,7 @@ export class ReplicaOpener {
       ...options,
       tier: this.#options.remoteTier?.()
     })
-    this.#byDirectory.get(logDir)?.add(replica)
+    this.#replicasByDir.get(logDir)?.add(replica)
     return replica
   }
 
@@ -143,7 +143,7 @@ export class ReplicaOpener {
 
   /** The next `open` of this closed replica recovers its log as after a crash. */
   requireRecovery({ log }: Replica): void {
-    this.#unclean.add(log.directory)
+    this.#uncleanLogPaths.add(log.directory)
   }
 
   /** Opens the files of the replica's closed log in `logDir`. Throws LogCorrupt or DiskError. */
@@ -155,25 +155,25 @@ export class ReplicaOpener {
     })
   }
 
-  /** The replica continues with the result of `reopen`. */
+  /** Switches the replica to `log`, which `reopen` has opened in `logDir`. */
   completeMove(replica: Replica, logDir: LogDirectory, log: Log): void {
     this.forget(replica)
-    this.#byDirectory.get(logDir)?.add(replica)
+    this.#replicasByDir.get(logDir)?.add(replica)
     replica.replaceLog(log, this.#options.stateOf(logDir))
   }
 
   /** The log directory that holds `replica`; undefined if the replica is closed. */
   logDirOf(replica: Replica): LogDirectory | undefined {
-    return this.#options.directories.find(directory => this.#byDirectory.get(directory)?.has(replica))
+    return this.#options.directories.find(directory => this.#replicasByDir.get(directory)?.has(replica))
   }
 
   /** Called when a replica is closed. */
   forget(replica: Replica): void {
-    for (const replicas of this.#byDirectory.values()) replicas.delete(replica)
+    for (const replicas of this.#replicasByDir.values()) replicas.delete(replica)
   }
 
   in(directory: LogDirectory): Iterable<Replica> {
-    return this.#byDirectory.get(directory) ?? []
+    return this.#replicasByDir.get(directory) ?? []
   }
 
   /** Reports the directory of an open replica again. The metadata forgets it when the replica is removed and added. */
@@ -186,12 +186,12 @@ export class ReplicaOpener {
   /** The metadata places the replica in a log directory that is missing, and not merely unmounted. */
   isLogDirLost({ replicas, directories }: PartitionImage): boolean {
     const { nodeId, idOf } = this.#options
-    const known = directories?.[replicas.indexOf(nodeId)] ?? ''
-    if (known === '' || this.#options.unmountedIds?.has(known) === true) return false
-    return !this.#options.directories.some(directory => idOf(directory) === known)
+    const assignedId = directories?.[replicas.indexOf(nodeId)] ?? ''
+    if (assignedId === '' || this.#options.unmountedIds?.has(assignedId) === true) return false
+    return !this.#options.directories.some(directory => idOf(directory) === assignedId)
   }
 
-  /** The replicas, since the last call, that are not in the directory that the metadata assigns to them. */
+  /** Returns and clears the directory assignments that differ from the metadata, to be sent to the controller. */
   takeAssignments(): readonly DirectoryAssignment[] {
     return this.#assignments.splice(0)
   }
@@ -199,15 +199,15 @@ export class ReplicaOpener {
   /** Places each new partition in the writable directory with the fewest replicas. */
   placement(): Placement {
     const { directories, idOf, nodeId, stateOf } = this.#options
-    const counts = new Map(directories.map(directory => [directory, this.#byDirectory.get(directory)?.size ?? 0]))
+    const counts = new Map(directories.map(directory => [directory, this.#replicasByDir.get(directory)?.size ?? 0]))
     return node => {
       if (node !== nodeId) return ''
-      const open = directories.filter(directory => stateOf(directory).rejection === null)
-      const candidates = open.length > 0 ? open : directories
+      const writableDirs = directories.filter(directory => stateOf(directory).rejection === null)
+      const candidates = writableDirs.length > 0 ? writableDirs : directories
       const count = (directory: LogDirectory): number => counts.get(directory) ?? 0
-      const chosen = candidates.reduce((least, next) => (count(next) < count(least) ? next : least))
-      counts.set(chosen, count(chosen) + 1)
-      return idOf(chosen)
+      const emptiestDir = candidates.reduce((least, next) => (count(next) < count(least) ? next : least))
+      counts.set(emptiestDir, count(emptiestDir) + 1)
+      return idOf(emptiestDir)
     }
   }
 
@@ -240,13 +240,13 @@ export class ReplicaOpener {
   #locate(topic: TopicImage, partition: PartitionImage): PartitionLocation {
     const { index, replicas, directories } = partition
     const { nodeId, idOf } = this.#options
-    const known = directories?.[replicas.indexOf(nodeId)]
-    const found = this.#locator.find(topic, index, known)
-    if (found === null && known === '') this.#throwIfUnmounted(topic, partition)
-    const logDir = found ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
-    const directoryId = idOf(logDir.directory)
-    if (directoryId !== known) this.#assignments.push({ topicId: topic.id, index, directoryId })
-    return logDir
+    const assignedId = directories?.[replicas.indexOf(nodeId)]
+    const existingLocation = this.#locator.find(topic, index, assignedId)
+    if (existingLocation === null && assignedId === '') this.#throwIfUnmounted(topic, partition)
+    const location = existingLocation ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
+    const directoryId = idOf(location.directory)
+    if (directoryId !== assignedId) this.#assignments.push({ topicId: topic.id, index, directoryId })
+    return location
   }
 
   /**

@@ -16,30 +16,30 @@ type IsHosted = (topic: string, index: number) => boolean
 
 export class ReplicaRemover {
   readonly #options: ReplicaOpenerOptions
-  readonly #deleted: DeletedPartitions
-  /** By topic id, the replicas of deleted topics whose directories are not renamed yet. */
-  readonly #renaming = new Map<string, number>()
+  readonly #deletedPartitions: DeletedPartitions
+  /** The number of replica directories that still have to be renamed, for each deleted topic id. */
+  readonly #pendingRenames = new Map<string, number>()
   #isStopped = false
 
   constructor(options: ReplicaOpenerOptions) {
     this.#options = options
-    this.#deleted = new DeletedPartitions(options)
+    this.#deletedPartitions = new DeletedPartitions(options)
   }
 
   /** Deleted topics and replicas that still have files on this broker. */
   get pending(): { readonly topics: number; readonly replicas: number } {
-    const { remaining } = this.#deleted
+    const { remaining } = this.#deletedPartitions
     let replicas = remaining.size
-    for (const count of this.#renaming.values()) replicas += count
-    return { topics: new Set([...remaining.values(), ...this.#renaming.keys()]).size, replicas }
+    for (const count of this.#pendingRenames.values()) replicas += count
+    return { topics: new Set([...remaining.values(), ...this.#pendingRenames.keys()]).size, replicas }
   }
 
-  /** The directories of a replica, also of an offline one. */
+  /** The directories of a replica, whether it is online or offline. */
   pathsOf({ id, name, partitions }: TopicEntry, index: number): string[] {
     const { disk, directories } = this.#options
-    const hosted = partitions[index]
-    if (hosted === undefined) return []
-    if (hosted !== null) return [hosted.replica.log.directory]
+    const partition = partitions[index]
+    if (partition === undefined) return []
+    if (partition !== null) return [partition.replica.log.directory]
     const paths = directories.map(logDir => logDir.partitionPath(name, index))
     return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
   }
@@ -51,26 +51,26 @@ export class ReplicaRemover {
 
   /** Deletes an already renamed directory in the background. */
   deleteLater(path: string, topicId: string): void {
-    this.#deleted.add(path, topicId)
+    this.#deletedPartitions.add(path, topicId)
   }
 
   /** Deletes the closed replicas of a deleted topic, one directory per step. */
   *deleteTopic(entry: TopicEntry): Generator<void, void> {
     const { disk, directories } = this.#options
-    this.#renaming.set(entry.id, entry.partitions.filter(hosted => hosted !== undefined).length)
+    this.#pendingRenames.set(entry.id, entry.partitions.filter(partition => partition !== undefined).length)
     for (const logDir of directories) logDir.forgetFirstDirtyOffsets(entry.name)
-    const renamed: string[] = []
+    const renamedPaths: string[] = []
     for (const path of entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))) {
       if (this.#isStopped) return
-      renamed.push(setAside(disk, path, entry.id, 'deleted'))
+      renamedPaths.push(setAside(disk, path, entry.id, 'deleted'))
       yield
     }
     // The renames must be durable first, or a power loss could leave a half-deleted log under its old name.
-    const logDirs = directories.filter(({ path }) => renamed.some(each => each.startsWith(`${path}/`)))
+    const logDirs = directories.filter(({ path }) => renamedPaths.some(each => each.startsWith(`${path}/`)))
     for (const { path } of logDirs) disk.syncDirectory(path)
-    this.#renaming.delete(entry.id)
-    for (const path of renamed) {
-      this.#deleted.add(path, entry.id)
+    this.#pendingRenames.delete(entry.id)
+    for (const path of renamedPaths) {
+      this.#deletedPartitions.add(path, entry.id)
       yield
     }
   }
@@ -79,7 +79,7 @@ export class ReplicaRemover {
   *deleteReplica(entry: TopicEntry, index: number, paths: readonly string[]): Generator<void, void> {
     this.#forgetCleanerOffset(entry, index)
     for (const path of paths) {
-      this.#deleted.add(setAsideDurably(this.#options.disk, path, entry.id, 'deleted'), entry.id)
+      this.#deletedPartitions.add(setAsideDurably(this.#options.disk, path, entry.id, 'deleted'), entry.id)
       yield
     }
   }
@@ -98,7 +98,7 @@ export class ReplicaRemover {
     const { disk, directories } = this.#options
     for (const directory of directories) {
       yield* this.#setAsideLeftovers(directory, image, isHosted)
-      for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deleted.add(path, topicId)
+      for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deletedPartitions.add(path, topicId)
     }
   }
 
@@ -114,26 +114,26 @@ export class ReplicaRemover {
     let isChanged = false
     for (const { topic, partition, path } of logDir.partitions()) {
       yield
-      const existing = image.topicByName(topic)
-      const { replicas, uncleanEpoch } = existing?.partitions[partition] ?? {}
+      const topicImage = image.topicByName(topic)
+      const { replicas, uncleanEpoch } = topicImage?.partitions[partition] ?? {}
       if (replicas?.includes(nodeId) === true || isHosted(topic, partition)) continue
       const id = readTopicId(disk, path)
       // Not a partition: the metadata log of data format 1, or a directory that an operator made.
       if (id === null) continue
       const hasMoved =
-        replicas !== undefined && id === existing?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
+        replicas !== undefined && id === topicImage?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
       if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
       else strays.push(setAside(disk, path, id, 'stray'))
       isChanged = true
     }
-    // Before any file is deleted: a power loss must not leave half a log under its old name.
+    // Fsync the renames before any file is deleted, or a power loss could leave a partial log under its old name.
     if (isChanged) disk.syncDirectory(logDir.path)
     for (const stray of strays) onStray(stray)
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#deleted.stop()
+    this.#deletedPartitions.stop()
   }
 
   #forgetCleanerOffset({ name }: TopicEntry, index: number): void {
@@ -143,7 +143,7 @@ export class ReplicaRemover {
 
 /** The retry interval for a directory that could not be removed. */
 const RETRY_MS = 10_000
-/** Files deleted synchronously, so that a small topic is gone when the DeleteTopics response is sent. */
+/** How many files are deleted synchronously, so that a small topic is gone before the DeleteTopics response. */
 const SYNC_DELETE_FILES_MAX = 32
 
 /**
@@ -153,13 +153,13 @@ const SYNC_DELETE_FILES_MAX = 32
  */
 class DeletedPartitions {
   readonly #options: ReplicaOpenerOptions
-  readonly #sliced: BackgroundTasks
-  readonly #remaining = new Map<string, string>()
+  readonly #backgroundTasks: BackgroundTasks
+  readonly #remainingDirs = new Map<string, string>()
   #timer: Timer | null = null
 
   constructor(options: ReplicaOpenerOptions) {
     this.#options = options
-    this.#sliced = new BackgroundTasks({
+    this.#backgroundTasks = new BackgroundTasks({
       clock: options.clock,
       onError(error) {
         throw error
@@ -169,21 +169,21 @@ class DeletedPartitions {
 
   /** The directories that still exist, with their topic ids. */
   get remaining(): ReadonlyMap<string, string> {
-    return this.#remaining
+    return this.#remainingDirs
   }
 
   /** Starts deleting `directory`, which must no longer be in use. */
   add(directory: string, topicId: string): void {
-    this.#remaining.set(directory, topicId)
+    this.#remainingDirs.set(directory, topicId)
     const work = this.#remove(directory)
     for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (work.next().done === true) return
-    this.#sliced.add(directory, work)
+    this.#backgroundTasks.add(directory, work)
   }
 
   /** The next start finds the remaining directories. */
   stop(): void {
     this.#timer?.cancel()
-    this.#sliced.stop()
+    this.#backgroundTasks.stop()
   }
 
   *#remove(directory: string): Generator<void, void> {
@@ -196,14 +196,14 @@ class DeletedPartitions {
       if (!isDirectory) isEmptied = tryDisk(() => disk.unlink(`${directory}/${name}`)) !== null && isEmptied
       yield
     }
-    if (isEmptied && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#remaining.delete(directory)
+    if (isEmptied && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#remainingDirs.delete(directory)
     else this.#retryLater()
   }
 
   #retryLater(): void {
     this.#timer ??= this.#options.clock.after(RETRY_MS, () => {
       this.#timer = null
-      for (const directory of this.#remaining.keys()) this.#sliced.add(directory, this.#remove(directory))
+      for (const directory of this.#remainingDirs.keys()) this.#backgroundTasks.add(directory, this.#remove(directory))
     })
   }
 }

@@ -4,9 +4,9 @@ import type { ReplicaRepairState } from './corruption.ts'
 
 /** The part of a leader's log that the continuous backup has yet to upload. Expired offsets become Infinity. */
 export interface ReplicaPin {
-  /** Retention keeps the records from here on. */
+  /** Retention keeps the records from this offset on. */
   readonly keptOffset: number
-  /** Compaction keeps the tombstones and markers from here on. */
+  /** Compaction keeps the tombstones and transaction markers from this offset on. */
   readonly purgeLimit: number
   /** The offsets when the backup began. Compaction must not replace a record with one that the backup lacks. */
   readonly highWatermark: number
@@ -50,7 +50,7 @@ export abstract class ReplicaState {
     return this.#isInIsr
   }
 
-  /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
+  /** The replica has been in the ISR since startup, so its log has every record that it has acknowledged. */
   get wasInIsr(): boolean {
     return this.#wasInIsr
   }
@@ -130,7 +130,7 @@ export abstract class ReplicaState {
     this.#repairState = 'not-fetched'
   }
 
-  /** The replica begins to follow a leader. A withdrawal stays in effect. */
+  /** Called when the replica starts to follow a leader. A corrupt replica that is leaving the ISR keeps its state. */
   startFetching(): void {
     if (this.#repairState === 'not-fetched') this.#repairState = 'fetching'
   }

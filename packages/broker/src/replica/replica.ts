@@ -90,14 +90,14 @@ export class Replica extends ReplicaState {
   #onCommitted: (() => void) | null = null
   /** The corruption is gone once the log start reaches this offset. */
   #corruptUntilOffset = -1
-  /** The lost ranges that begin here or later are on no other replica either. */
-  #abandonedFrom = Number.POSITIVE_INFINITY
+  /** Lost offset ranges from this offset on cannot be repaired, because no other replica has them. */
+  #unrepairableFromOffset = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /** The next `applyRetention` follows a change of the remote log. If it rolled, each upload would cause another. */
+  /** Skips the segment roll in the retention run after a remote log change, or each upload would cause another. */
   #isRollPostponed = false
   /** Cached record counts for consumer lag; null until the first count. */
-  #counts: RecordCounts | null = null
+  #recordCounts: RecordCounts | null = null
   #countsWithAborted: RecordCounts | null = null
 
   constructor(options: ReplicaOptions) {
@@ -191,12 +191,12 @@ export class Replica extends ReplicaState {
     this.#log = log
     this.#directory = directory
     this.#truncationCount++
-    this.#counts = null
+    this.#recordCounts = null
     this.#countsWithAborted = null
     log.onDurable(() => this.#onDurable?.())
     if (!this.isSoleReplica) this.watchCorruption()
     // A DeleteRecords request had already stored its log start.
-    if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
+    if (log.logStartOffset > logStartOffset) this.#onRecordsDeleted()
     // Closing the old log has fsynced it.
     this.#onDurable?.()
   }
@@ -209,21 +209,21 @@ export class Replica extends ReplicaState {
     return this.watermark.lastStableOffset(this.#log.firstUndecidedOffset)
   }
 
-  /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
+  /** Compaction keeps the tombstones and transaction markers from this offset on: another replica may lack them. */
   get purgeLimit(): number {
     const limit = this.isSoleReplica ? Number.POSITIVE_INFINITY : this.replicatedOffset
     return Math.min(limit, this.pin?.purgeLimit ?? limit)
   }
 
   /**
-   * Tombstones and markers below may be missing from this log, so a follower that is further behind cannot continue
-   * from it. Only committed records are ever purged, which bounds it when its file is corrupt. Throws DiskError.
+   * The offset below which compaction may have removed tombstones and markers. A follower behind this offset must
+   * resync. If the stored value is corrupt, the high watermark is its upper bound. Throws DiskError.
    */
   get purgedOffset(): number {
     return this.#log.purgedOffset ?? this.highWatermark
   }
 
-  /** The log is an unfinished copy of a compacted one. Also true while the purged offset cannot be read. */
+  /** Whether the log ends below its purged offset, as during a resync. Also true if that offset is unreadable. */
   get isBelowPurgedOffset(): boolean {
     return tryRead(() => this.#log.logEndOffset < this.purgedOffset) ?? true
   }
@@ -238,7 +238,7 @@ export class Replica extends ReplicaState {
     return true
   }
 
-  /** For a new leader: after an unclean election, an unfinished copy may have inherited a higher offset. */
+  /** Caps a new leader's purged offset. An uncleanly elected replica may have inherited a value beyond its log end. */
   limitPurgedOffset(offset: number): void {
     tryRead(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
   }
@@ -272,11 +272,13 @@ export class Replica extends ReplicaState {
     super.updateRoles(roles, nodeId)
     if (this.isSoleReplica) return
     this.watchCorruption()
-    const lost = this.#log.lostRanges.at(-1)
-    if (lost === undefined || this.needsRepair) return
-    const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
+    const lostRange = this.#log.lostRanges.at(-1)
+    if (lostRange === undefined || this.needsRepair) return
+    const error = new Error(
+      `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`
+    )
     // When the first segment is lost, the log start has already passed the range.
-    this.markCorrupt(error, Math.max(lost.untilOffset, this.#log.logStartOffset + 1))
+    this.markCorrupt(error, Math.max(lostRange.untilOffset, this.#log.logStartOffset + 1))
   }
 
   /**
@@ -307,14 +309,14 @@ export class Replica extends ReplicaState {
    * them. The replica stays corrupt, and resyncs once a follower has copied what is left.
    */
   abandonLostRanges(endOffset: number): void {
-    this.#abandonedFrom = Math.min(this.#abandonedFrom, endOffset)
+    this.#unrepairableFromOffset = Math.min(this.#unrepairableFromOffset, endOffset)
   }
 
   /** The lost ranges that another replica may have. */
   get #repairableRanges(): readonly LostRange[] {
     const { lostRanges } = this.#log
     if (lostRanges.length === 0) return lostRanges
-    return this.isSoleReplica ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
+    return this.isSoleReplica ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#unrepairableFromOffset)
   }
 
   /**
@@ -324,25 +326,25 @@ export class Replica extends ReplicaState {
   read(options: ReadOptions): ReadResult {
     const { log } = this
     const { fromOffset, untilOffset } = options
-    const lost = this.#repairableRanges.find(range => range.untilOffset > fromOffset)
-    if (lost === undefined || lost.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
+    const lostRange = this.#repairableRanges.find(range => range.untilOffset > fromOffset)
+    if (lostRange === undefined || lostRange.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
       return log.read(options)
-    if (fromOffset < lost.fromOffset && gapEnd(log, fromOffset) < lost.fromOffset) {
-      return log.read({ ...options, untilOffset: lost.fromOffset })
+    if (fromOffset < lostRange.fromOffset && gapEnd(log, fromOffset) < lostRange.fromOffset) {
+      return log.read({ ...options, untilOffset: lostRange.fromOffset })
     }
     mark('a read stops at a lost range')
     throw new LogCorrupt({
       path: log.directory,
       position: 0,
-      reason: `offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`,
+      reason: `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`,
       quarantined: null,
-      way: `Restart another replica, or ${deletionRemedy(lost.untilOffset + 1)}`
+      way: `Restart another replica, or ${deletionRemedy(lostRange.untilOffset + 1)}`
     })
   }
 
   /**
-   * The log start that other replicas see. A lost first segment raises the log's own, but other replicas have its
-   * records.
+   * The log start offset that is reported to other replicas. It ignores the loss of the first segment, because other
+   * replicas still have those records.
    */
   get sharedLogStart(): number {
     const { logStartOffset } = this.#log
@@ -362,10 +364,10 @@ export class Replica extends ReplicaState {
     if (remote === null || remote.segments.length === 0) return null
     const fromOffset = remote.endOffset
     if (fromOffset < sharedLogStart) return { fromOffset, untilOffset: sharedLogStart }
-    const lost = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
-    if (lost === undefined || this.#repairableRanges.includes(lost)) return null
+    const lostRange = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
+    if (lostRange === undefined || this.#repairableRanges.includes(lostRange)) return null
     // The offsets of a lost tail are reused.
-    const untilOffset = Math.min(tryRead(() => gapEnd(log, fromOffset)) ?? 0, lost.untilOffset, this.highWatermark)
+    const untilOffset = Math.min(tryRead(() => gapEnd(log, fromOffset)) ?? 0, lostRange.untilOffset, this.highWatermark)
     return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
   }
 
@@ -402,7 +404,7 @@ export class Replica extends ReplicaState {
 
   /**
    * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
-   * The log itself trims a filler of the leader, and an empty log is reset.
+   * The log itself trims an empty batch that spans a compaction gap, and an empty log is reset.
    */
   truncateInsideBatch(records: Buffer): boolean {
     const { log } = this
@@ -468,10 +470,10 @@ export class Replica extends ReplicaState {
     this.#directory.checkSyncs()
     this.recordDeletion(this.#log.logStartOffset, this.clock.monotonicMs())
     this.#log.deleteRecordsBefore(offset)
-    this.#recordsDeleted()
+    this.#onRecordsDeleted()
   }
 
-  #recordsDeleted(): void {
+  #onRecordsDeleted(): void {
     this.#logStartMoved()
     // A replica that forgot the deletion could still be elected, and would serve the records again.
     if (!this.isSoleReplica) this.#log.copyLogStart()
@@ -506,7 +508,7 @@ export class Replica extends ReplicaState {
     yield
   }
 
-  /** Local retention waits for the upload, and leaves no hole after remote segments. */
+  /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
   get #deletableEnd(): number {
     const { remote, highWatermark } = this
     if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
@@ -535,12 +537,12 @@ export class Replica extends ReplicaState {
   findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
     const log = withAborted ? withoutAborts(this.#log) : this.#log
-    const found = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
-    this.#sawTransactions ||= found?.sawTransactions === true
-    return found
+    const result = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    this.#sawTransactions ||= result?.sawTransactions === true
+    return result
   }
 
-  /** False: as far as is known, every offset is a record, so nothing needs counting. */
+  /** Whether the log is known to contain transactions. If not, consumer lag need not exclude markers or aborts. */
   get hasTransactions(): boolean {
     this.#sawTransactions ||= this.#log.hasTransactions
     return this.#sawTransactions
@@ -554,7 +556,7 @@ export class Replica extends ReplicaState {
     const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
     const counts = withAborted
       ? (this.#countsWithAborted ??= new RecordCounts())
-      : (this.#counts ??= new RecordCounts())
+      : (this.#recordCounts ??= new RecordCounts())
     const log = withAborted ? withoutAborts(this.#log) : this.#log
     return tryRead(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
   }
@@ -570,7 +572,9 @@ function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
 }
 
 /** Whether either retention limit is lower than before. −1 means no limit. */
-function isRetentionShorter(settings: RetentionLimits, than: RetentionLimits): boolean {
-  const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
-  return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)
+function isRetentionShorter(settings: RetentionLimits, oldSettings: RetentionLimits): boolean {
+  const isLess = (limit: number, oldLimit: number): boolean => limit >= 0 && (oldLimit < 0 || limit < oldLimit)
+  return (
+    isLess(settings.retentionMs, oldSettings.retentionMs) || isLess(settings.retentionBytes, oldSettings.retentionBytes)
+  )
 }

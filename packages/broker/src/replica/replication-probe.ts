@@ -12,7 +12,7 @@ export interface QuorumTrafficProbe {
 /** Reports the background verification of this broker's replicas. */
 export interface ScrubProbe {
   verified(byteCount: number): void
-  /** `share` of the current pass is done, 0 … 1. `overdueMs`: how long it has exceeded `log.scrub.interval.ms`. */
+  /** Reports the completed fraction of the pass (0 to 1), and the time by which it exceeds `log.scrub.interval.ms`. */
   progressed(share: number, overdueMs: number): void
 }
 

@@ -40,10 +40,10 @@ interface MinimumOffset {
 }
 
 /**
- * The time by which records age. A wall clock that jumps ahead (a wrong RTC, a mistyped date, a frozen VM) would make
- * every segment look old, and correcting the clock does not restore what retention deleted. So a forward jump is
- * accepted only after it has lasted, by the monotonic clock. A backward jump only keeps records longer and is accepted
- * at once.
+ * The clock for computing the age of records. A wall clock that jumps ahead (a wrong RTC, a mistyped date, a frozen VM)
+ * would make every segment look old, and correcting the clock does not restore what retention deleted. So a forward
+ * jump is accepted only after it has lasted, by the monotonic clock. A backward jump only keeps records longer and is
+ * accepted at once.
  *
  * Many small jumps count as one large one: the time is compared with the lowest clock offset during that period.
  */
@@ -52,22 +52,22 @@ export class RetentionClock {
   /**
    * The minimum clock offsets, sorted by both fields. The first is the trusted one. At most TIME_BUCKETS + 2 entries.
    */
-  readonly #floors: MinimumOffset[] = []
+  readonly #minimumOffsets: MinimumOffset[] = []
   #isAhead = false
   /** The trusted wall − monotonic offset at the last reading; null: none yet. */
   #acceptedOffsetMs: number | null = null
   /** The actual offset at the last reading; null: none in this run. */
-  #readOffsetMs: number | null = null
+  #lastOffsetMs: number | null = null
   /** The wall clock is ahead only by the time between two runs. */
   #isAheadAfterDowntime = false
 
   constructor(options: RetentionClockOptions) {
     this.#options = options
     const { clock, agreedMs, lastTrustedMs } = options
-    // Downtime cannot be distinguished from a jump during it, but can be from a jump in this run.
-    const beganMs = lastTrustedMs ?? (agreedMs === undefined ? clock.wallMs() : null)
-    // `beganMs` is null while the cluster's time is not known.
-    if (beganMs !== null) this.#begin(beganMs - clock.monotonicMs())
+    // A clock jump while the broker was down looks like downtime. Only a jump during this run is recognizable.
+    const initialMs = lastTrustedMs ?? (agreedMs === undefined ? clock.wallMs() : null)
+    // `initialMs` is null while the cluster's time is not known.
+    if (initialMs !== null) this.#initializeOffset(initialMs - clock.monotonicMs())
   }
 
   /**
@@ -77,52 +77,53 @@ export class RetentionClock {
   nowMs(): number {
     const { clock, limits, probe, agreedMs = ms => ms } = this.#options
     const { jumpMs, confirmMs } = limits()
-    const atMs = clock.monotonicMs()
-    const ownMs = clock.wallMs()
-    const wallMs = agreedMs(ownMs)
-    const offsetMs = wallMs - atMs
-    const expectedMs = Math.floor((this.#acceptedOffsetMs ?? this.#begin(offsetMs)) + atMs)
-    this.#read(offsetMs, atMs, confirmMs)
-    const trustedOffsetMs = this.#floors[0]?.offsetMs ?? offsetMs
+    const monotonicMs = clock.monotonicMs()
+    const localWallMs = clock.wallMs()
+    const wallMs = agreedMs(localWallMs)
+    const offsetMs = wallMs - monotonicMs
+    const expectedMs = Math.floor((this.#acceptedOffsetMs ?? this.#initializeOffset(offsetMs)) + monotonicMs)
+    this.#recordOffset(offsetMs, monotonicMs, confirmMs)
+    const trustedOffsetMs = this.#minimumOffsets[0]?.offsetMs ?? offsetMs
     const wasAhead = this.#isAhead
     this.#isAhead = offsetMs - trustedOffsetMs > jumpMs
     this.#acceptedOffsetMs = this.#isAhead ? trustedOffsetMs : offsetMs
-    const nowMs = this.#isAhead ? Math.floor(trustedOffsetMs + atMs) : wallMs
-    const lastOffsetMs = this.#readOffsetMs
-    this.#readOffsetMs = offsetMs
+    const nowMs = this.#isAhead ? Math.floor(trustedOffsetMs + monotonicMs) : wallMs
+    const lastOffsetMs = this.#lastOffsetMs
+    this.#lastOffsetMs = offsetMs
     const hasJumped = lastOffsetMs !== null && offsetMs - lastOffsetMs > jumpMs
     if (this.#isAhead && !wasAhead) {
       this.#isAheadAfterDowntime = lastOffsetMs === null && this.#options.lastTrustedMs !== null
       probe.stepped(this.#isAheadAfterDowntime ? 'off' : 'forward', wallMs, expectedMs)
     } else if (this.#isAheadAfterDowntime && hasJumped) {
       this.#isAheadAfterDowntime = false
-      probe.stepped('forward', wallMs, Math.floor(lastOffsetMs + atMs))
+      probe.stepped('forward', wallMs, Math.floor(lastOffsetMs + monotonicMs))
     }
     if (expectedMs - wallMs > jumpMs) probe.stepped('backward', wallMs, expectedMs)
     else if (wasAhead && !this.#isAhead) probe.trusted(wallMs)
-    probe.behind(ownMs - nowMs)
+    probe.behind(localWallMs - nowMs)
     return nowMs
   }
 
-  #begin(offsetMs: number): number {
-    this.#floors.push({ sinceMs: Number.NEGATIVE_INFINITY, offsetMs })
+  #initializeOffset(offsetMs: number): number {
+    this.#minimumOffsets.push({ sinceMs: Number.NEGATIVE_INFINITY, offsetMs })
     this.#acceptedOffsetMs = offsetMs
     return offsetMs
   }
 
-  #read(offsetMs: number, atMs: number, confirmMs: number): void {
-    const floors = this.#floors
-    let sinceMs = atMs
-    for (let last = floors.at(-1); last !== undefined && last.offsetMs >= offsetMs; last = floors.at(-1)) {
+  #recordOffset(offsetMs: number, monotonicMs: number, confirmMs: number): void {
+    const minimums = this.#minimumOffsets
+    let sinceMs = monotonicMs
+    for (let last = minimums.at(-1); last !== undefined && last.offsetMs >= offsetMs; last = minimums.at(-1)) {
       sinceMs = last.sinceMs
-      floors.pop()
+      minimums.pop()
     }
-    const last = floors.at(-1)
-    // A higher floor soon after the last one is skipped to save memory. The last one then applies a little longer.
-    if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= confirmMs / TIME_BUCKETS) {
-      floors.push({ sinceMs, offsetMs })
+    const last = minimums.at(-1)
+    // To save memory, a higher minimum soon after the previous entry is skipped. That entry then applies longer.
+    if (last === undefined || sinceMs < monotonicMs || monotonicMs - last.sinceMs >= confirmMs / TIME_BUCKETS) {
+      minimums.push({ sinceMs, offsetMs })
     }
-    for (let next = floors[1]; next !== undefined && next.sinceMs <= atMs - confirmMs; next = floors[1]) floors.shift()
+    for (let next = minimums[1]; next !== undefined && next.sinceMs <= monotonicMs - confirmMs; next = minimums[1])
+      minimums.shift()
   }
 }
 

@@ -30,21 +30,21 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   const { disk, opener, remover } = host
   const oldPath = replica.log.directory
   const isClean = closeDurably(replica.log, source)
-  const moved = openCopy(move, host, isClean)
-  if (moved instanceof Error) {
+  const newLog = openCopy(move, host, isClean)
+  if (newLog instanceof Error) {
     try {
       opener.completeMove(replica, source, opener.reopen(replica, source, isClean))
     } catch (error) {
       if (!isUnreadable(error)) throw error
       host.onOffline(error)
     }
-    return moved
+    return newLog
   }
-  const aside = source.ballast.withReserve(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
+  const deletedPath = source.ballast.withReserve(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
   disk.syncDirectory(source.path)
-  opener.completeMove(replica, target, moved)
+  opener.completeMove(replica, target, newLog)
   if (replica.isSoleReplica) target.soleReplicas.add(replica)
-  remover.deleteLater(aside, replica.topicId)
+  remover.deleteLater(deletedPath, replica.topicId)
   return null
 }
 
@@ -81,10 +81,10 @@ function openCopy({ replica, source, target, copy }: DirectorySwitch, host: Swit
   } catch (error) {
     if (!isUnreadable(error)) throw error
     if (!isRenamed) return error
-    // The copy must be gone for good before the old log takes another record.
-    const aside = setAside(disk, path, topicId, 'deleted')
+    // The copy must be durably removed before another record is appended to the old log.
+    const deletedPath = setAside(disk, path, topicId, 'deleted')
     disk.syncDirectory(target.path)
-    remover.deleteLater(aside, topicId)
+    remover.deleteLater(deletedPath, topicId)
     return error
   }
 }

@@ -15,7 +15,7 @@ export class Watermark {
   #highWatermark: number
   /** Transactions whose markers are written but not committed. Their outcome must not be visible yet. */
   #unreplicated: readonly UnreplicatedTransaction[] = []
-  #recovered: { readonly firstOffset: number; endOffset: number } | null = null
+  #recoveredRange: { readonly firstOffset: number; endOffset: number } | null = null
 
   constructor(highWatermark: number) {
     this.#highWatermark = highWatermark
@@ -30,7 +30,8 @@ export class Watermark {
    */
   lastStableOffset(firstUndecidedOffset: number): number {
     let offset = this.#highWatermark
-    if (this.#recovered !== null && offset < this.#recovered.endOffset) offset = this.#recovered.firstOffset
+    if (this.#recoveredRange !== null && offset < this.#recoveredRange.endOffset)
+      offset = this.#recoveredRange.firstOffset
     if (firstUndecidedOffset >= 0 && firstUndecidedOffset < offset) offset = firstUndecidedOffset
     for (const { firstOffset } of this.#unreplicated) if (firstOffset < offset) offset = firstOffset
     return offset
@@ -43,12 +44,13 @@ export class Watermark {
 
   /** For a recovered log, whose markers below `logEndOffset` may end any transaction from `firstOffset` on. */
   recovered(firstOffset: number, logEndOffset: number): void {
-    this.#recovered = { firstOffset, endOffset: logEndOffset }
+    this.#recoveredRange = { firstOffset, endOffset: logEndOffset }
   }
 
   /** The log was truncated to `logEndOffset`. Transactions whose markers were removed are open again. */
   truncated(logEndOffset: number): void {
-    if (this.#recovered !== null) this.#recovered.endOffset = Math.min(this.#recovered.endOffset, logEndOffset)
+    if (this.#recoveredRange !== null)
+      this.#recoveredRange.endOffset = Math.min(this.#recoveredRange.endOffset, logEndOffset)
     this.#unreplicated = this.#unreplicated.filter(({ markerOffset }) => markerOffset < logEndOffset)
     this.#highWatermark = Math.min(this.#highWatermark, logEndOffset)
   }

@@ -1,5 +1,5 @@
-// Requests and responses between brokers, over connections that may lose both. The last element of a request or error
-// frame is the sender's highest protocol version; version 0 omits and ignores it.
+// Requests and responses between brokers, over connections that may drop messages. The last element of a request or
+// error frame is the sender's highest protocol version; version 0 omits and ignores it.
 import { type Clock, DiskError, type Timer } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { Packr } from 'msgpackr/pack'
@@ -50,13 +50,13 @@ interface PendingCall {
   reject(error: PeerCallFailed): void
 }
 
-const OPTIONS = { useRecords: true, mapsAsObjects: false, moreTypes: true } as const
+const MSGPACK_OPTIONS = { useRecords: true, mapsAsObjects: false, moreTypes: true } as const
 
 export class PeerCalls {
   readonly #options: PeerCallsOptions
-  readonly #packr = new Packr(OPTIONS)
-  readonly #unpackr = new Unpackr(OPTIONS)
-  readonly #pending = new Map<number, PendingCall>()
+  readonly #packr = new Packr(MSGPACK_OPTIONS)
+  readonly #unpackr = new Unpackr(MSGPACK_OPTIONS)
+  readonly #pendingCalls = new Map<number, PendingCall>()
   #lastId: number
 
   constructor(options: PeerCallsOptions) {
@@ -73,9 +73,9 @@ export class PeerCalls {
         return
       }
       const timer = this.#options.clock.after(timeoutMs, () => {
-        this.#fail(id, `broker ${to} has not responded to ${name} within ${timeoutMs} ms`)
+        this.#failCall(id, `broker ${to} has not responded to ${name} within ${timeoutMs} ms`)
       })
-      this.#pending.set(id, { to, timer, resolve, reject })
+      this.#pendingCalls.set(id, { to, timer, resolve, reject })
     })
   }
 
@@ -96,11 +96,11 @@ export class PeerCalls {
 
   /** Fails the pending calls to a peer whose process has exited. */
   onPeerExited(peer: PeerId): void {
-    for (const [id, { to }] of this.#pending) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
+    for (const [id, { to }] of this.#pendingCalls) if (to === peer) this.#failCall(id, `broker ${peer} has exited`)
   }
 
   close(): void {
-    for (const id of this.#pending.keys()) this.#fail(id, 'this broker is stopping')
+    for (const id of this.#pendingCalls.keys()) this.#failCall(id, 'this broker is stopping')
   }
 
   async #serve(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
@@ -116,18 +116,18 @@ export class PeerCalls {
   }
 
   #onResponse(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {
-    const pending = this.#pending.get(id)
-    if (pending?.to !== from) return
-    this.#pending.delete(id)
-    pending.timer.cancel()
-    if (kind === 'answer') pending.resolve(rest[0])
-    else pending.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
+    const pendingCall = this.#pendingCalls.get(id)
+    if (pendingCall?.to !== from) return
+    this.#pendingCalls.delete(id)
+    pendingCall.timer.cancel()
+    if (kind === 'answer') pendingCall.resolve(rest[0])
+    else pendingCall.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
   }
 
-  #fail(id: number, message: string): void {
-    const pending = this.#pending.get(id)
-    this.#pending.delete(id)
-    pending?.timer.cancel()
-    pending?.reject(new PeerCallFailed('unknown', message))
+  #failCall(id: number, message: string): void {
+    const pendingCall = this.#pendingCalls.get(id)
+    this.#pendingCalls.delete(id)
+    pendingCall?.timer.cancel()
+    pendingCall?.reject(new PeerCallFailed('unknown', message))
   }
 }

@@ -16,7 +16,7 @@ export interface RpcCall {
   readonly args: readonly unknown[]
 }
 
-const NAMES = new Map(Object.entries(RPCS).map(([name, { wireName }]) => [wireName, name as RpcName]))
+const RPC_NAMES_BY_WIRE_NAME = new Map(Object.entries(RPCS).map(([name, { wireName }]) => [wireName, name as RpcName]))
 
 /** Rejects with PeerCallFailed; its reason is UNSUPPORTED_VERSION if the peer is too old for the RPC. */
 export async function sendRpc(
@@ -51,7 +51,7 @@ export async function serveRpc(
   args: readonly unknown[],
   handle: (call: RpcCall) => Promise<RpcResponse>
 ): Promise<RpcResponse> {
-  const name = NAMES.get(wireName)
+  const name = RPC_NAMES_BY_WIRE_NAME.get(wireName)
   if (name === undefined) throw new PeerCallFailed('UNSUPPORTED_VERSION', `this release has no RPC ${wireName}`)
   const { request, response }: Rpc = RPCS[name]
   const { answer, index } = await handle({ name, args: request.convert(args, 'decode') })

@@ -29,24 +29,24 @@ export interface StructShape<F> extends Shape<Struct<F>> {
   readonly fields: F
 }
 
-function mismatch(expected: string, value: unknown): ShapeMismatch {
+function mismatchError(expected: string, value: unknown): ShapeMismatch {
   return new ShapeMismatch(`expected ${expected}, found ${value === null ? 'null' : typeof value}`)
 }
 
-function leaf<T>(expected: string, accepts: (value: unknown) => boolean): Shape<T> {
+function primitive<T>(expected: string, accepts: (value: unknown) => boolean): Shape<T> {
   return {
     convert(value) {
-      if (!accepts(value)) throw mismatch(expected, value)
+      if (!accepts(value)) throw mismatchError(expected, value)
       return value as T
     }
   }
 }
 
-export const number: Shape<number> = leaf('a number', value => typeof value === 'number')
-export const string: Shape<string> = leaf('a string', value => typeof value === 'string')
-export const boolean: Shape<boolean> = leaf('a boolean', value => typeof value === 'boolean')
-export const bytes: Shape<Uint8Array> = leaf('bytes', value => value instanceof Uint8Array)
-export const stringOrNumber: Shape<string | number> = leaf('a string or a number', value =>
+export const number: Shape<number> = primitive('a number', value => typeof value === 'number')
+export const string: Shape<string> = primitive('a string', value => typeof value === 'string')
+export const boolean: Shape<boolean> = primitive('a boolean', value => typeof value === 'boolean')
+export const bytes: Shape<Uint8Array> = primitive('bytes', value => value instanceof Uint8Array)
+export const stringOrNumber: Shape<string | number> = primitive('a string or a number', value =>
   ['string', 'number'].includes(typeof value)
 )
 /** The response of an RPC without a result. A later version may return one. */
@@ -73,8 +73,8 @@ export function named<T>(wireName: string, shape: Shape<T>): Shape<T> {
 export function array<T>(item: Shape<T>): Shape<readonly T[]> {
   return {
     convert(value, direction) {
-      if (!Array.isArray(value)) throw mismatch('an array', value)
-      return value.map(each => item.convert(each, direction))
+      if (!Array.isArray(value)) throw mismatchError('an array', value)
+      return value.map(element => item.convert(element, direction))
     }
   }
 }
@@ -83,8 +83,8 @@ export function array<T>(item: Shape<T>): Shape<readonly T[]> {
 export function tuple<const S extends readonly Shape<unknown>[]>(...items: S): Shape<Tuple<S>> {
   return {
     convert(value, direction) {
-      if (!Array.isArray(value)) throw mismatch('an array', value)
-      return items.map((item, at) => item.convert(value[at], direction)) as Tuple<S>
+      if (!Array.isArray(value)) throw mismatchError('an array', value)
+      return items.map((item, index) => item.convert(value[index], direction)) as Tuple<S>
     }
   }
 }
@@ -92,8 +92,8 @@ export function tuple<const S extends readonly Shape<unknown>[]>(...items: S): S
 export function set<T>(item: Shape<T>): Shape<ReadonlySet<T>> {
   return {
     convert(value, direction) {
-      if (!(value instanceof Set)) throw mismatch('a set', value)
-      return new Set(Array.from(value, each => item.convert(each, direction)))
+      if (!(value instanceof Set)) throw mismatchError('a set', value)
+      return new Set(Array.from(value, element => item.convert(element, direction)))
     }
   }
 }
@@ -102,39 +102,39 @@ export function set<T>(item: Shape<T>): Shape<ReadonlySet<T>> {
 export function map<T>(item: Shape<T>): Shape<ReadonlyMap<string, T>> {
   return {
     convert(value, direction) {
-      if (!(value instanceof Map)) throw mismatch('a map', value)
+      if (!(value instanceof Map)) throw mismatchError('a map', value)
       return new Map(
-        Array.from(value, ([key, each]) => [string.convert(key, direction), item.convert(each, direction)])
+        Array.from(value, ([key, element]) => [string.convert(key, direction), item.convert(element, direction)])
       )
     }
   }
 }
 
-/** An object whose keys are data. */
+/** An object with arbitrary string keys, whose values all have the shape `item`. */
 export function dictionary<T>(item: Shape<T>): Shape<Readonly<Record<string, T>>> {
   return {
     convert(value, direction) {
       const entries = Object.entries(objectOf(value))
-      return Object.fromEntries(entries.map(([key, each]) => [key, item.convert(each, direction)]))
+      return Object.fromEntries(entries.map(([key, element]) => [key, item.convert(element, direction)]))
     }
   }
 }
 
 /** Undeclared fields pass through, so that an older broker preserves the optional fields of a newer one. */
 export function struct<const F extends Fields>(fields: F): StructShape<F> {
-  const declared = Object.entries(fields).map(([key, field]) => ({ key, field, wireName: field.wireName ?? key }))
+  const declaredFields = Object.entries(fields).map(([key, field]) => ({ key, field, wireName: field.wireName ?? key }))
   return {
     fields,
     convert(value, direction) {
       const result = { ...objectOf(value) }
-      for (const { key, field, wireName } of declared) {
-        const from = direction === 'encode' ? key : wireName
-        const original = result[from]
-        const converted = convertField(from, field, original, direction)
-        // Most fields are leaves, and a store under a computed key is slow.
-        if (converted === original && wireName === key) continue
-        if (wireName !== key) delete result[from]
-        if (converted !== undefined) result[direction === 'encode' ? wireName : key] = converted
+      for (const { key, field, wireName } of declaredFields) {
+        const sourceKey = direction === 'encode' ? key : wireName
+        const fieldValue = result[sourceKey]
+        const convertedValue = convertField(sourceKey, field, fieldValue, direction)
+        // Skip unchanged fields: most are primitives, and assigning to a computed key is slow.
+        if (convertedValue === fieldValue && wireName === key) continue
+        if (wireName !== key) delete result[sourceKey]
+        if (convertedValue !== undefined) result[direction === 'encode' ? wireName : key] = convertedValue
       }
       return result as Struct<F>
     }
@@ -150,6 +150,6 @@ function convertField(name: string, field: Shape<unknown>, value: unknown, direc
 }
 
 function objectOf(value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw mismatch('an object', value)
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw mismatchError('an object', value)
   return value as Record<string, unknown>
 }

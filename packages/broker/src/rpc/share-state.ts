@@ -10,7 +10,7 @@ export interface SharePartitionId {
 export interface ShareProgress {
   /** The lowest unfinished offset, or `nextOffset`. −1: the leader applies share.auto.offset.reset. */
   readonly startOffset: number
-  /** Every record below is finished unless a page lists it. No record from here on has been delivered. */
+  /** The first offset that was never delivered. Earlier records are finished unless a SharePage lists them. */
   readonly nextOffset: number
   /** The number of unfinished records in the pages. */
   readonly unfinishedCount: number
@@ -24,7 +24,7 @@ export interface ShareProgress {
  */
 export interface SharePage {
   readonly slot: number
-  /** Null deletes the page. */
+  /** The encoded page, or null to delete the page. */
   readonly bytes: Uint8Array | null
 }
 

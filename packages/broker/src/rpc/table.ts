@@ -137,12 +137,12 @@ export const RECORDS = {
   'remote-log': { since: 3, shape: remoteLog }
 } as const
 
-const typed = struct({ type: string })
+const recordHeader = struct({ type: string })
 
 /** A metadata record, by its type. */
 export const metadataRecord: Shape<{ readonly type: string }> = {
   convert(value, direction) {
-    const { type } = typed.convert(value, direction)
+    const { type } = recordHeader.convert(value, direction)
     if (!isRecordType(type)) throw new ShapeMismatch(`unknown metadata record type ${type}`)
     return RECORDS[type].shape.convert(value, direction) as unknown as { readonly type: string }
   }
@@ -165,9 +165,9 @@ function rpc<const Request extends readonly Shape<unknown>[], Response>(
   wireName: string,
   request: Request,
   response: Shape<Response>,
-  { since: first = 0, isIdempotent = false }: Partial<Pick<Rpc, 'since' | 'isIdempotent'>> = {}
+  { since: sinceVersion = 0, isIdempotent = false }: Partial<Pick<Rpc, 'since' | 'isIdempotent'>> = {}
 ) {
-  return { wireName, since: first, request: tuple<Request>(...request), response, isIdempotent }
+  return { wireName, since: sinceVersion, request: tuple<Request>(...request), response, isIdempotent }
 }
 
 const IDEMPOTENT = { isIdempotent: true }
@@ -191,7 +191,7 @@ const topic = struct({
   configs: map(string),
   automatic: optional(set(string))
 })
-const alteration = struct({
+const configAlteration = struct({
   resource: string,
   name: string,
   validateOnly: boolean,
@@ -234,7 +234,7 @@ const schemaPage = struct({
   nextOffset: number
 })
 const grants = array(tuple(string, strings))
-const rights = struct({ cluster: strings, literals: grants, prefixes: grants })
+const permissions = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
   condition: string,
   lastEpoch: number,
@@ -288,7 +288,7 @@ export const RPCS = {
     [struct({ name: string, partitionCount: number, assignments, validateOnly: boolean })],
     apiError
   ),
-  alterAllConfigs: rpc('alterAllConfigs', [array(alteration)], array(apiError)),
+  alterAllConfigs: rpc('alterAllConfigs', [array(configAlteration)], array(apiError)),
   allocateProducerIds: rpc('allocateProducerIds', [], struct({ first: number, count: number }), IDEMPOTENT),
   assignDirectories: rpc(
     'assignDirectories',
@@ -407,7 +407,7 @@ export const RPCS = {
     { ...IDEMPOTENT, since: 2 }
   ),
 
-  // Served by any broker with an object store, for a cut of the continuous backup.
+  // Served by any broker with an object store, to create a restore point (a cut) of the continuous backup.
   holdForCut: rpc('holdForCut', [string], backup.hold, { since: 3 }),
   releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
   pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
@@ -441,7 +441,7 @@ export const RPCS = {
   schemaRequest: rpc(
     'schemaRequest',
     [
-      struct({ method: string, path: string, accept: optional(string), body: string, rights: optional(rights) }),
+      struct({ method: string, path: string, accept: optional(string), body: string, rights: optional(permissions) }),
       string
     ],
     nullable(struct({ status: number, contentType: string, text: string, route: string }))
@@ -454,12 +454,12 @@ export type RpcRequest<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['requ
 export type RpcResponse<Name extends RpcName> = ValueOf<(typeof RPCS)[Name]['response']>
 
 /** Declared as a method, so that a handler may narrow a string to the values that it knows. */
-interface Served<Name extends RpcName> {
+interface RpcMethod<Name extends RpcName> {
   handle(...request: Extract<RpcRequest<Name>, unknown[]>): Promise<RpcResponse<Name>>
 }
 
 /** The compiler checks each handler against the table through this type. */
-export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: Served<Name>['handle'] }
+export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: RpcMethod<Name>['handle'] }
 
 /** The handshake request for another broker on this machine to release its unused inter-broker port. */
 export const RELEASE_PORT_REQUEST = 'port'

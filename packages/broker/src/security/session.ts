@@ -10,7 +10,7 @@ export interface ClientSoftware {
 /** The principal of an unauthenticated client. */
 export const ANONYMOUS = 'User:ANONYMOUS'
 
-/** One object per connection. */
+/** The state of one client connection. */
 export interface Session {
   /** Unique among the connections since the broker started. */
   readonly connectionId: number

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 
 /** One Ctrl-C under npm arrives twice: from the terminal and, milliseconds later, from npm. */
-const SAME_SIGNAL_MS = 500
+const DUPLICATE_SIGNAL_MS = 500
 
 /** Windows delivers only SIGINT (Ctrl-C), SIGBREAK (Ctrl-Break) and SIGHUP (the console window is closed). */
 const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'] as const
@@ -18,15 +18,15 @@ export interface SignalSource {
  */
 export function stopSignals(source: SignalSource, clock: Clock, force: () => void): AbortSignal {
   const controller = new AbortController()
-  let firstMs = -1
+  let firstSignalMs = -1
   for (const signal of SIGNALS) {
     source.on(signal, () => {
       const nowMs = clock.monotonicMs()
-      if (firstMs >= 0) {
-        if (signal !== 'SIGHUP' && nowMs - firstMs > SAME_SIGNAL_MS) force()
+      if (firstSignalMs >= 0) {
+        if (signal !== 'SIGHUP' && nowMs - firstSignalMs > DUPLICATE_SIGNAL_MS) force()
         return
       }
-      firstMs = nowMs
+      firstSignalMs = nowMs
       controller.abort()
     })
   }

@@ -10,11 +10,11 @@ import { seriesByLabel } from '../telemetry.ts'
 
 /** The `group` label: the metadata quorum is the only Raft group. */
 const RAFT_GROUP = 'metadata'
-const STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
+const RAFT_STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
 
-const ELECTIONS: readonly ElectionType[] = ['clean', 'unclean', 'preferred', 'controlled_shutdown', 'full_disk']
+const ELECTION_TYPES: readonly ElectionType[] = ['clean', 'unclean', 'preferred', 'controlled_shutdown', 'full_disk']
 
-const EVENTS: readonly ControllerEvent[] = [
+const CONTROLLER_EVENTS: readonly ControllerEvent[] = [
   'register',
   'assign_directories',
   'create_topics',
@@ -38,11 +38,11 @@ const EVENTS: readonly ControllerEvent[] = [
 /** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
 export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
   const { cells } = metrics
-  const [commit, apply] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
+  const [commitLatency, applyLatency] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
   const proposals = seriesByLabel(['committed', 'failed'], result => cells.raftProposals.child(RAFT_GROUP, result))
-  for (const type of ELECTIONS) cells.leaderElections.child(type)
+  for (const type of ELECTION_TYPES) cells.leaderElections.child(type)
   metrics.beforeRender(() => collectQuorum(metrics, view))
-  const events = seriesByLabel(EVENTS, event => ({
+  const events = seriesByLabel(CONTROLLER_EVENTS, event => ({
     queue: cells.controllerEventQueue.child(event),
     processing: cells.controllerEventProcessing.child(event)
   }))
@@ -54,10 +54,10 @@ export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'clu
     },
     ended: (event, durationMs) => events[event].processing.observe(durationMs / 1000),
     committed(durationMs) {
-      commit.observe(durationMs / 1000)
+      commitLatency.observe(durationMs / 1000)
       proposals.committed.add(1)
     },
-    applied: durationMs => apply.observe(durationMs / 1000),
+    applied: durationMs => applyLatency.observe(durationMs / 1000),
     failed(isDeposed) {
       if (!isDeposed) cells.metadataErrors.add(1)
       proposals.failed.add(1)
@@ -103,18 +103,18 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   }
 }
 
-/** The metadata log reports to the Raft metrics as well as to those of all logs. */
+/** Wraps `probe` so that appends and fsyncs of the metadata log are also reported to the Raft metrics. */
 export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
-  const [append, fsync] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
+  const [appendLatency, fsyncLatency] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
   return {
     ...probe,
     appended(records, bytes, durationMs) {
       probe.appended(records, bytes, durationMs)
-      append.observe(durationMs / 1000)
+      appendLatency.observe(durationMs / 1000)
     },
     flushed(durationMs, trigger) {
       probe.flushed(durationMs, trigger)
-      fsync.observe(durationMs / 1000)
+      fsyncLatency.observe(durationMs / 1000)
     }
   }
 }
@@ -122,13 +122,13 @@ export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogP
 function collectQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): void {
   const { brokers, controllerId, commitIndex } = view.cluster()
   const { state, voters, votersReachable, lastIndex, appliedIndex, entries, sizeBytes, pending, lagMs } = view.quorum()
-  const fenced = brokers.filter(({ isFenced }) => isFenced).length
-  cells.brokers.child('active').set(brokers.length - fenced)
-  cells.brokers.child('fenced').set(fenced)
+  const fencedCount = brokers.filter(({ isFenced }) => isFenced).length
+  cells.brokers.child('active').set(brokers.length - fencedCount)
+  cells.brokers.child('fenced').set(fencedCount)
   cells.metadataOffset.set(appliedIndex)
   cells.metadataLagRecords.set(Math.max(0, commitIndex - appliedIndex))
   cells.metadataLagSeconds.set(lagMs / 1000)
-  for (const each of STATES) cells.raftState.child(RAFT_GROUP, each).set(each === state ? 1 : 0)
+  for (const raftState of RAFT_STATES) cells.raftState.child(RAFT_GROUP, raftState).set(raftState === state ? 1 : 0)
   cells.raftLeaderId.child(RAFT_GROUP).set(controllerId)
   cells.raftVoters.child(RAFT_GROUP).set(voters)
   cells.raftVotersReachable.child(RAFT_GROUP).set(votersReachable)

@@ -31,37 +31,37 @@ const CLOSE_REASONS: Record<NetworkErrorReason | NormalCloseReason, string> = {
   shutdown: 'shutdown'
 }
 
-/** One probe per listener. The inter-broker listener has series of its own, but is not part of the client totals. */
+/** Creates a listener's probe. The inter-broker listener has its own series, and is excluded from client totals. */
 export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionProbe {
-  const clients = isInterBroker ? null : cells
-  const active = cells.connectionsActive.child(listener)
-  const created = cells.connectionsCreated.child(listener)
-  const closed = counters(CLOSE_REASONS, reason => cells.connectionsClosed.child(listener, reason))
-  const rejected = counters(REJECT_REASONS, reason => cells.connectionsRejected.child(listener, reason))
-  const errors = counters(ERROR_REASONS, reason => cells.networkErrorsByReason.child(listener, reason))
+  const clientCells = isInterBroker ? null : cells
+  const activeGauge = cells.connectionsActive.child(listener)
+  const createdCounter = cells.connectionsCreated.child(listener)
+  const closedCounters = countersByLabel(CLOSE_REASONS, reason => cells.connectionsClosed.child(listener, reason))
+  const rejectedCounters = countersByLabel(REJECT_REASONS, reason => cells.connectionsRejected.child(listener, reason))
+  const errorCounters = countersByLabel(ERROR_REASONS, reason => cells.networkErrorsByReason.child(listener, reason))
   return {
     opened() {
-      active.add(1)
-      created.add(1)
-      clients?.brokerConnections.add(1)
+      activeGauge.add(1)
+      createdCounter.add(1)
+      clientCells?.brokerConnections.add(1)
     },
     closed(reason) {
-      closed[reason].add(1)
-      active.add(-1)
-      clients?.brokerConnections.add(-1)
+      closedCounters[reason].add(1)
+      activeGauge.add(-1)
+      clientCells?.brokerConnections.add(-1)
     },
-    rejected: reason => rejected[reason].add(1),
-    bytesIn: count => clients?.networkBytesIn.add(count),
-    bytesOut: count => clients?.networkBytesOut.add(count),
-    requestFramed: () => clients?.networkRequests.add(1),
+    rejected: reason => rejectedCounters[reason].add(1),
+    bytesIn: count => clientCells?.networkBytesIn.add(count),
+    bytesOut: count => clientCells?.networkBytesOut.add(count),
+    requestFramed: () => clientCells?.networkRequests.add(1),
     networkError(reason) {
-      errors[reason].add(1)
+      errorCounters[reason].add(1)
       cells.networkErrors.add(1)
     }
   }
 }
 
-function counters<Key extends string>(
+function countersByLabel<Key extends string>(
   labels: Record<Key, string>,
   child: (label: string) => Counter
 ): Record<Key, Counter> {
@@ -70,7 +70,7 @@ function counters<Key extends string>(
 }
 
 /** Clients choose their software names, so only the most frequent names get a series. */
-const SOFTWARE_MAX = 50
+const SOFTWARE_SERIES_MAX = 50
 
 export interface SocketSources {
   readonly listeners: () => Iterable<{
@@ -97,11 +97,11 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
       outputBytes += totals.outputBytes
       queuedResponses += totals.queuedResponses
       if (isInterBroker) continue
-      for (const each of totals.software) {
-        const key = `${each.name} ${each.version}`
-        const known = software.get(key)
-        if (known === undefined) software.set(key, { labels: [each.name, each.version], count: 1 })
-        else known.count++
+      for (const client of totals.software) {
+        const key = `${client.name} ${client.version}`
+        const entry = software.get(key)
+        if (entry === undefined) software.set(key, { labels: [client.name, client.version], count: 1 })
+        else entry.count++
       }
     }
     cells.socketBuffered.child('in').set(inputBytes())
@@ -113,10 +113,10 @@ export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: S
 
 function collectClientSoftware(
   { clientSoftware }: Cells,
-  all: readonly { readonly labels: readonly [string, string]; readonly count: number }[]
+  softwareCounts: readonly { readonly labels: readonly [string, string]; readonly count: number }[]
 ): void {
-  const ordered = all.toSorted((a, b) => b.count - a.count)
-  const shown = clientSoftware.blank(SOFTWARE_MAX)
-  for (const { labels, count } of ordered) shown.child(...labels).add(count)
-  clientSoftware.become(shown)
+  const sortedCounts = softwareCounts.toSorted((a, b) => b.count - a.count)
+  const stagedFamily = clientSoftware.blank(SOFTWARE_SERIES_MAX)
+  for (const { labels, count } of sortedCounts) stagedFamily.child(...labels).add(count)
+  clientSoftware.become(stagedFamily)
 }

@@ -72,27 +72,27 @@ export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
   }
 }
 
-const ACTIVE: readonly TransactionState[] = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
-const STATES: readonly TransactionState[] = [
-  ...ACTIVE,
+const ACTIVE_STATES: readonly TransactionState[] = ['Ongoing', 'PrepareCommit', 'PrepareAbort']
+const TRANSACTION_STATES: readonly TransactionState[] = [
+  ...ACTIVE_STATES,
   'Empty',
   'CompleteCommit',
   'CompleteAbort',
   'PrepareEpochFence',
   'Dead'
 ]
-const REASONS: readonly AbortReason[] = ['client', 'timeout', 'fenced', 'coordinator']
+const ABORT_REASONS: readonly AbortReason[] = ['client', 'timeout', 'fenced', 'coordinator']
 
 /** Reports the transaction coordinator's events. `counts` is read before each scrape. */
 export function bindTransactions(metrics: BrokerMetrics, counts: () => TransactionCounts): TransactionProbe {
   const { cells } = metrics
-  for (const reason of REASONS) cells.transactionAborts.child(reason)
+  for (const reason of ABORT_REASONS) cells.transactionAborts.child(reason)
   metrics.beforeRender(() => {
     const { byState, oldestOpenMs, hanging, markersPending } = counts()
     const countOf = (state: TransactionState): number => byState.get(state) ?? 0
-    for (const state of STATES) cells.transactionsByState.child(state).set(countOf(state))
-    cells.transactionalIds.set(STATES.reduce((sum, state) => sum + countOf(state), 0))
-    cells.transactionsActive.set(ACTIVE.reduce((sum, state) => sum + countOf(state), 0))
+    for (const state of TRANSACTION_STATES) cells.transactionsByState.child(state).set(countOf(state))
+    cells.transactionalIds.set(TRANSACTION_STATES.reduce((sum, state) => sum + countOf(state), 0))
+    cells.transactionsActive.set(ACTIVE_STATES.reduce((sum, state) => sum + countOf(state), 0))
     cells.transactionOldestOpen.set(oldestOpenMs / 1000)
     cells.transactionsHanging.set(hanging)
     cells.transactionMarkersPending.set(markersPending)

@@ -54,7 +54,7 @@ class DetailedSeries {
   readonly #query: DetailedQuery
   readonly #seriesMax: number
   readonly #listings: ReadonlyMap<MetricKey, Listing>
-  #count = 0
+  #seriesCount = 0
 
   constructor(query: DetailedQuery, seriesMax: number) {
     this.#query = query
@@ -68,7 +68,7 @@ class DetailedSeries {
 
   /** The series limit was exceeded, and the listings are incomplete. */
   get exceedsLimit(): boolean {
-    return this.#count > this.#seriesMax
+    return this.#seriesCount > this.#seriesMax
   }
 
   *list(view: DetailedOptions['view'], groups: readonly GroupLagView[]): Generator<void> {
@@ -89,7 +89,8 @@ class DetailedSeries {
     const { isGroupWanted, isTopicWanted } = this.#query
     for (const queue of queues.filter(({ groupId }) => isGroupWanted(groupId))) {
       this.#addAll(QUEUE_GAUGES, withTotals(queue))
-      for (const each of queueTopicsOf(queue)) if (isTopicWanted(each.topic)) this.#addAll(QUEUE_TOPIC_GAUGES, each)
+      for (const queueTopic of queueTopicsOf(queue))
+        if (isTopicWanted(queueTopic.topic)) this.#addAll(QUEUE_TOPIC_GAUGES, queueTopic)
       if (this.exceedsLimit) return
       yield
     }
@@ -107,8 +108,11 @@ class DetailedSeries {
   *#listTopic(topic: TopicView, brokerId: number): Generator<void> {
     const sums = sumsOf(topic)
     for (const { key, of } of TOPIC_GAUGES) this.#add(key, [topic.name], of(sums, brokerId))
-    const tiered = topic.partitions.flatMap(({ leader, local }) => (leader === brokerId ? (local?.remote ?? []) : []))
-    if (tiered.length > 0) for (const { key, of } of REMOTE_TOPIC_GAUGES) this.#add(key, [topic.name], of(tiered))
+    const remoteLogs = topic.partitions.flatMap(({ leader, local }) =>
+      leader === brokerId ? (local?.remote ?? []) : []
+    )
+    if (remoteLogs.length > 0)
+      for (const { key, of } of REMOTE_TOPIC_GAUGES) this.#add(key, [topic.name], of(remoteLogs))
     for (const partition of topic.partitions) {
       for (const { key, of } of PARTITION_GAUGES) {
         this.#add(key, [topic.name, String(partition.index)], of(partition, brokerId))
@@ -125,9 +129,9 @@ class DetailedSeries {
       if (!isGroupWanted(view.group.groupId)) continue
       this.#addAll(GROUP_GAUGES, view)
       const partitions = view.partitions.filter(({ topic }) => isTopicWanted(topic))
-      for (const each of topicLagsOf({ ...view, partitions })) this.#addAll(GROUP_TOPIC_GAUGES, each)
-      for (const each of partitions) {
-        this.#addAll(GROUP_PARTITION_GAUGES, each)
+      for (const lag of topicLagsOf({ ...view, partitions })) this.#addAll(GROUP_TOPIC_GAUGES, lag)
+      for (const lag of partitions) {
+        this.#addAll(GROUP_PARTITION_GAUGES, lag)
         if (this.exceedsLimit) return
         yield
       }
@@ -148,6 +152,6 @@ class DetailedSeries {
     const listing = this.#listings.get(key)
     if (listing === undefined || value === null) return
     listing.add(labels, value)
-    this.#count++
+    this.#seriesCount++
   }
 }

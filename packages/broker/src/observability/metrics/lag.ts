@@ -82,7 +82,7 @@ export const GROUP_PARTITION_GAUGES: readonly LagGauge<PartitionLagView>[] = [
 
 export function topicLagsOf({ group, partitions }: GroupLagView): readonly GroupTopicLag[] {
   const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
-  return [...byTopic].map(([topic, all]) => ({ group: group.groupId, topic, ...sumOf(all) }))
+  return [...byTopic].map(([topic, lags]) => ({ group: group.groupId, topic, ...sumOf(lags) }))
 }
 
 export function ifKnown(labels: readonly string[], value: number | null): readonly Sample[] {
@@ -92,9 +92,9 @@ export function ifKnown(labels: readonly string[], value: number | null): readon
 export const LAG_FAMILIES = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
 const FAMILIES = ['consumerGroups', ...LAG_FAMILIES] as const
 /** The number of series for each group, each of its topics and each of its partitions. */
-const PER_GROUP = GROUP_GAUGES.length - 1 + STATUSES.length
-const PER_TOPIC = GROUP_TOPIC_GAUGES.length
-const PER_PARTITION = GROUP_PARTITION_GAUGES.length
+const SERIES_PER_GROUP = GROUP_GAUGES.length - 1 + STATUSES.length
+const SERIES_PER_TOPIC = GROUP_TOPIC_GAUGES.length
+const SERIES_PER_PARTITION = GROUP_PARTITION_GAUGES.length
 
 export interface LagSeriesLimits {
   /** The maximum number of groups with their own series. Groups with more lag have priority. */
@@ -113,7 +113,7 @@ class Overflow {
   #headroomSeconds = Number.POSITIVE_INFINITY
   #newlyLostRecords = 0
 
-  /** These three getters report a problem in one entry even while another entry is unknown. */
+  /** The highest lag in seconds. Like the next two getters, it reports a bad value even if some entry is unknown. */
   get lagSeconds(): number | null {
     return this.#isAgeKnown || this.#lagSeconds > 0 ? this.#lagSeconds : null
   }
@@ -141,14 +141,14 @@ class Overflow {
 }
 
 /**
- * The gauges of consumer groups. They are filled in time slices as a second copy, which then replaces the served one.
- * Entries beyond a limit get the label `__other__`, so that the sum of a metric covers all groups.
+ * The gauges of consumer groups. They are filled in time slices in a staging copy, which is then published. Entries
+ * beyond a limit get the label `__other__`, so that the sum of a metric covers all groups.
  */
 export class LagSeries {
   readonly #cells: Cells
   readonly #limits: LagSeriesLimits
-  /** The copies of the served families that are being filled. */
-  readonly #staged: Pick<Cells, GaugeFamily>
+  /** Staging copies of the metric families. `publish` makes them visible to scrapes. */
+  readonly #stagedCells: Pick<Cells, GaugeFamily>
   #groupCount = 0
   #memberCount = 0
   #seriesLeft = 0
@@ -156,111 +156,113 @@ export class LagSeries {
   constructor(cells: Cells, limits: LagSeriesLimits) {
     this.#cells = cells
     this.#limits = limits
-    const blanks = FAMILIES.map(key => [key, cells[key].blank(Number.POSITIVE_INFINITY)])
-    this.#staged = Object.fromEntries(blanks) as Pick<Cells, GaugeFamily>
+    const emptyFamilies = FAMILIES.map(key => [key, cells[key].blank(Number.POSITIVE_INFINITY)])
+    this.#stagedCells = Object.fromEntries(emptyFamilies) as Pick<Cells, GaugeFamily>
   }
 
   get seriesCount(): number {
-    return FAMILIES.reduce((count, key) => count + this.#staged[key].size, 0)
+    return FAMILIES.reduce((count, key) => count + this.#stagedCells[key].size, 0)
   }
 
   *fill(groups: readonly GroupLagView[]): Generator<void, void> {
     const { groupsMax, seriesMax } = this.#limits
-    const ordered = groups.toSorted(byLag)
-    const own = ordered.slice(0, groupsMax)
-    const overflow = ordered.slice(groupsMax)
-    this.#seriesLeft = seriesMax - own.length * PER_GROUP
-    for (const each of own) {
-      this.#count(each)
-      this.#add(GROUP_GAUGES, each)
+    const sortedGroups = groups.toSorted(byLag)
+    const topGroups = sortedGroups.slice(0, groupsMax)
+    const otherGroups = sortedGroups.slice(groupsMax)
+    this.#seriesLeft = seriesMax - topGroups.length * SERIES_PER_GROUP
+    for (const group of topGroups) {
+      this.#countGroup(group)
+      this.#add(GROUP_GAUGES, group)
       yield
     }
-    this.#addOtherGroups(overflow)
-    yield* this.#addTopics(own, overflow)
-    yield* this.#addPartitions(own, overflow)
+    this.#addOtherGroups(otherGroups)
+    yield* this.#addTopics(topGroups, otherGroups)
+    yield* this.#addPartitions(topGroups, otherGroups)
   }
 
-  /** Atomically replaces the served series. */
+  /** Atomically replaces the published series with the staged series. */
   publish(): void {
-    for (const key of FAMILIES) (this.#cells[key] as Family<Gauge>).become(this.#staged[key])
+    for (const key of FAMILIES) (this.#cells[key] as Family<Gauge>).become(this.#stagedCells[key])
     this.#cells.consumerGroupsTotal.set(this.#groupCount)
     this.#cells.consumerGroupMembersTotal.set(this.#memberCount)
   }
 
   #add<View>(gauges: readonly LagGauge<View>[], view: View): void {
     for (const { key, of } of gauges) {
-      const family: Family<Gauge> = this.#staged[key]
+      const family: Family<Gauge> = this.#stagedCells[key]
       for (const [labels, value] of of(view)) family.child(...labels).set(value)
     }
   }
 
-  #count({ group, memberCount }: GroupLagView): void {
+  #countGroup({ group, memberCount }: GroupLagView): void {
     this.#groupCount++
     this.#memberCount += memberCount
-    this.#staged.consumerGroups.child(group.stateName, group.type).add(1)
+    this.#stagedCells.consumerGroups.child(group.stateName, group.type).add(1)
   }
 
   #addOtherGroups(groups: readonly GroupLagView[]): void {
     if (groups.length === 0) return
     const overflow = new Overflow()
     for (const each of groups) {
-      this.#count(each)
-      this.#staged.consumerGroupMembers.child(OVERFLOW_LABEL).add(each.memberCount)
-      this.#staged.consumerGroupLagUnknownPartitions.child(OVERFLOW_LABEL).add(each.unknownPartitions)
+      this.#countGroup(each)
+      this.#stagedCells.consumerGroupMembers.child(OVERFLOW_LABEL).add(each.memberCount)
+      this.#stagedCells.consumerGroupLagUnknownPartitions.child(OVERFLOW_LABEL).add(each.unknownPartitions)
       overflow.add(each.lag, each.lagSeconds)
     }
-    if (overflow.lag !== null) this.#staged.consumerGroupLag.child(OVERFLOW_LABEL).set(overflow.lag)
+    if (overflow.lag !== null) this.#stagedCells.consumerGroupLag.child(OVERFLOW_LABEL).set(overflow.lag)
     if (overflow.lagSeconds !== null)
-      this.#staged.consumerGroupLagSeconds.child(OVERFLOW_LABEL).set(overflow.lagSeconds)
+      this.#stagedCells.consumerGroupLagSeconds.child(OVERFLOW_LABEL).set(overflow.lagSeconds)
     const status = worstOf(groups.map(each => each.status ?? 'OK'))
     if (status !== 'OK' || overflow.lag !== null) {
       for (const each of STATUSES)
-        this.#staged.consumerGroupStatus.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
+        this.#stagedCells.consumerGroupStatus.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
     }
-    for (const { key } of GROUP_GAUGES) this.#staged[key].noteDropped(groups.length)
+    for (const { key } of GROUP_GAUGES) this.#stagedCells[key].noteDropped(groups.length)
   }
 
-  *#addTopics(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
+  *#addTopics(topGroups: readonly GroupLagView[], otherGroups: readonly GroupLagView[]): Generator<void, void> {
     const overflow = new Overflow()
-    for (const group of own) {
-      for (const each of topicLagsOf(group)) {
-        if (this.#reserve(PER_TOPIC)) this.#add(GROUP_TOPIC_GAUGES, each)
-        else overflow.addTopic(each)
+    for (const group of topGroups) {
+      for (const topicLag of topicLagsOf(group)) {
+        if (this.#reserveSeries(SERIES_PER_TOPIC)) this.#add(GROUP_TOPIC_GAUGES, topicLag)
+        else overflow.addTopic(topicLag)
         yield
       }
     }
-    for (const group of others) {
-      for (const each of topicLagsOf(group)) overflow.addTopic(each)
+    for (const group of otherGroups) {
+      for (const topicLag of topicLagsOf(group)) overflow.addTopic(topicLag)
       yield
     }
     if (overflow.count === 0) return
     const { lag, lagSeconds, headroomSeconds, newlyLostRecords } = overflow
     const labels = { group: OVERFLOW_LABEL, topic: OVERFLOW_LABEL }
     this.#add(GROUP_TOPIC_GAUGES, { ...labels, lag, lagSeconds, headroomSeconds, newlyLostRecords })
-    for (const { key } of GROUP_TOPIC_GAUGES) this.#staged[key].noteDropped(overflow.count)
+    for (const { key } of GROUP_TOPIC_GAUGES) this.#stagedCells[key].noteDropped(overflow.count)
   }
 
-  *#addPartitions(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
+  *#addPartitions(topGroups: readonly GroupLagView[], otherGroups: readonly GroupLagView[]): Generator<void, void> {
     const overflow = new Overflow()
-    for (const { partitions } of own) {
-      for (const each of partitions) {
-        if (this.#reserve(PER_PARTITION)) this.#add(GROUP_PARTITION_GAUGES, each)
-        else overflow.add(each.lag, null)
+    for (const { partitions } of topGroups) {
+      for (const partition of partitions) {
+        if (this.#reserveSeries(SERIES_PER_PARTITION)) this.#add(GROUP_PARTITION_GAUGES, partition)
+        else overflow.add(partition.lag, null)
         yield
       }
     }
-    for (const { partitions } of others) {
+    for (const { partitions } of otherGroups) {
       for (const { lag } of partitions) overflow.add(lag, null)
       yield
     }
     if (overflow.count === 0) return
     // A sum of committed offsets would be meaningless.
     if (overflow.lag !== null)
-      this.#staged.consumerGroupPartitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(overflow.lag)
-    for (const { key } of GROUP_PARTITION_GAUGES) this.#staged[key].noteDropped(overflow.count)
+      this.#stagedCells.consumerGroupPartitionLag
+        .child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL)
+        .set(overflow.lag)
+    for (const { key } of GROUP_PARTITION_GAUGES) this.#stagedCells[key].noteDropped(overflow.count)
   }
 
-  #reserve(series: number): boolean {
+  #reserveSeries(series: number): boolean {
     if (this.#seriesLeft < series) return false
     this.#seriesLeft -= series
     return true
@@ -284,20 +286,20 @@ export interface LagBinding {
 }
 
 export function bindLag(metrics: BrokerMetrics, { view, clock, groupsMax, budget }: LagBinding): void {
-  let served: readonly GroupLagView[] | null = null
-  let ready: LagSeries | null = null
+  let publishedGroups: readonly GroupLagView[] | null = null
+  let pendingSeries: LagSeries | null = null
   metrics.beforeCollect(async () => {
     const groups = await view.groups()
-    if (groups === served) return
+    if (groups === publishedGroups) return
     const series = new LagSeries(metrics.cells, { groupsMax: groupsMax(), seriesMax: budget.roomFor('groups') })
     await runSliced(clock, series.fill(groups), SLICE_MS)
-    ready = series
-    served = groups
+    pendingSeries = series
+    publishedGroups = groups
     budget.serve('groups', series.seriesCount)
   })
   metrics.beforeRender(() => {
-    ready?.publish()
-    ready = null
+    pendingSeries?.publish()
+    pendingSeries = null
     metrics.cells.offsetsStored.set(view.committedOffsets())
   })
 }

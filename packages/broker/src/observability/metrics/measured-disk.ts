@@ -77,8 +77,8 @@ export class MeasuredDisk implements Disk {
   }
 
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
-    const ended = this.#meter.trackFsync(done)
-    this.#meter.countingErrors(() => this.#disk.syncDirectorySoon(path, ended))
+    const onSynced = this.#meter.trackFsync(done)
+    this.#meter.countingErrors(() => this.#disk.syncDirectorySoon(path, onSynced))
   }
 
   space(directory: string): DiskSpace {
@@ -93,10 +93,10 @@ export class MeasuredDisk implements Disk {
 /** Wraps `disk` so that it is measured and slow operations are logged, unless metrics are disabled. */
 export function measuredDisk(disk: Disk, { metrics, clock, log, repeated }: Telemetry): Disk {
   if (!metrics.isEnabled) return disk
-  const slow = slowStorage(log.named('disk'), repeated)
+  const logSlow = slowStorage(log.named('disk'), repeated)
   return new MeasuredDisk(disk, metrics, {
     clock,
-    onTimed: (op, ms, path) => void (ms > SLOW_STORAGE_MS && slow(op, ms, path))
+    onTimed: (op, ms, path) => void (ms > SLOW_STORAGE_MS && logSlow(op, ms, path))
   })
 }
 
@@ -104,17 +104,17 @@ class DiskMeter {
   readonly #metrics: BrokerMetrics
   readonly #clock: Clock
   readonly #onTimed: (op: string, ms: number, path: string) => void
-  readonly #times: Record<TimedOperation, Histogram>
+  readonly #durationHistograms: Record<TimedOperation, Histogram>
   /** The number of asynchronous fsyncs in flight. */
-  readonly #syncs: Gauge
+  readonly #fsyncsInFlight: Gauge
 
   constructor(metrics: BrokerMetrics, { clock, onTimed = () => {} }: MeasuredDiskOptions) {
     this.#metrics = metrics
     this.#clock = clock
     this.#onTimed = onTimed
     const { storageIo, storageErrors, storageInFlight } = metrics.cells
-    this.#syncs = storageInFlight.child('sync')
-    this.#times = seriesByLabel(TIMED_OPERATIONS, op => storageIo.child(op))
+    this.#fsyncsInFlight = storageInFlight.child('sync')
+    this.#durationHistograms = seriesByLabel(TIMED_OPERATIONS, op => storageIo.child(op))
     // The series start at zero, so that Prometheus sees the first event as an increase.
     storageErrors.child('write', 'ENOSPC')
     for (const op of ['read', 'write', 'fdatasync']) storageErrors.child(op, 'EIO')
@@ -124,16 +124,16 @@ class DiskMeter {
     const startedMs = this.#clock.monotonicMs()
     const result = this.countingErrors(run)
     const tookMs = this.#clock.monotonicMs() - startedMs
-    this.#times[op].observe(tookMs / 1000)
+    this.#durationHistograms[op].observe(tookMs / 1000)
     this.#onTimed(op, tookMs, path)
     return result
   }
 
   /** Counts an asynchronous fsync as in flight, and returns the callback to use instead of `done`. */
   trackFsync(done: (error: DiskError | null) => void): (error: DiskError | null) => void {
-    this.#syncs.value++
+    this.#fsyncsInFlight.value++
     return error => {
-      this.#syncs.value--
+      this.#fsyncsInFlight.value--
       if (error !== null) this.failed(error)
       done(error)
     }

@@ -22,7 +22,7 @@ type GaugeWith<Arity extends readonly string[]> = {
 /** The definition of one per-topic or per-partition gauge. */
 interface GaugeDefinition<Key, View> {
   readonly key: Key
-  /** NaN: the local log is offline. Null: no series, because this broker has no replica. */
+  /** Computes the value. NaN if the local log is offline; null (no series) if this broker has no replica. */
   readonly of: (view: View, brokerId: number) => number | null
   /** How values are aggregated under `__other__`. Null if an aggregate would be meaningless. */
   readonly aggregation: 'sum' | 'max' | null
@@ -44,8 +44,8 @@ export const TOPIC_GAUGES: readonly GaugeDefinition<GaugeWith<[string]>, TopicSu
 
 type PartitionGauge = GaugeDefinition<GaugeWith<[string, string]>, PartitionView>
 
-/** A NaN from each broker without a replica would turn every `sum` over the cluster into NaN. */
-function ofReplica(
+/** Defines a gauge of the local replica. Without a replica there is no series: NaN would break cluster-wide sums. */
+function replicaGauge(
   value: (local: NonNullable<PartitionView['local']>, isLeader: boolean) => number
 ): PartitionGauge['of'] {
   return ({ local, leader, replicas }, brokerId) => {
@@ -55,16 +55,16 @@ function ofReplica(
 }
 
 export const PARTITION_GAUGES: readonly PartitionGauge[] = [
-  { key: 'partitionStartOffset', of: ofReplica(local => local.logStartOffset), aggregation: null },
-  { key: 'partitionHighWatermark', of: ofReplica(local => local.highWatermark), aggregation: null },
-  { key: 'partitionLastStableOffset', of: ofReplica(local => local.lastStableOffset), aggregation: null },
-  { key: 'partitionEndOffset', of: ofReplica(local => local.endOffset), aggregation: null },
-  { key: 'partitionSize', of: ofReplica(local => local.sizeBytes), aggregation: 'sum' },
-  { key: 'partitionSegments', of: ofReplica(local => local.segments), aggregation: 'sum' },
+  { key: 'partitionStartOffset', of: replicaGauge(local => local.logStartOffset), aggregation: null },
+  { key: 'partitionHighWatermark', of: replicaGauge(local => local.highWatermark), aggregation: null },
+  { key: 'partitionLastStableOffset', of: replicaGauge(local => local.lastStableOffset), aggregation: null },
+  { key: 'partitionEndOffset', of: replicaGauge(local => local.endOffset), aggregation: null },
+  { key: 'partitionSize', of: replicaGauge(local => local.sizeBytes), aggregation: 'sum' },
+  { key: 'partitionSegments', of: replicaGauge(local => local.segments), aggregation: 'sum' },
   { key: 'partitionLeaderEpoch', of: ({ leaderEpoch }) => leaderEpoch, aggregation: null },
   { key: 'partitionIsLeader', of: ({ leader }, brokerId) => (leader === brokerId ? 1 : 0), aggregation: 'sum' },
   { key: 'partitionInSync', of: ({ isr }) => isr.length, aggregation: null },
-  // Only the leader reports these two, so that a sum over brokers counts each partition once.
+  // Only the leader reports the next two gauges, so that a sum over brokers counts each partition once.
   {
     key: 'partitionUnderReplicated',
     of: ({ leader, isr, replicas }, brokerId) => (leader === brokerId && isr.length < replicas.length ? 1 : 0),
@@ -72,7 +72,7 @@ export const PARTITION_GAUGES: readonly PartitionGauge[] = [
   },
   {
     key: 'partitionLsoLag',
-    of: ofReplica((local, isLeader) => (isLeader ? local.highWatermark - local.lastStableOffset : 0)),
+    of: replicaGauge((local, isLeader) => (isLeader ? local.highWatermark - local.lastStableOffset : 0)),
     aggregation: 'sum'
   }
 ]
@@ -87,24 +87,24 @@ export function sumsOf(topic: TopicView): TopicSums {
   return { topic, sizeBytes, lastAppendMs }
 }
 
-/** Aggregates the topics or partitions that have no series of their own. `values` is in the order of `rows`. */
+/** Aggregates the topics or partitions without their own series. `values` is in the order of `definitions`. */
 export class Overflow<View> {
-  readonly #rows: readonly GaugeDefinition<unknown, View>[]
+  readonly #definitions: readonly GaugeDefinition<unknown, View>[]
   readonly values: number[]
   count = 0
 
-  constructor(rows: readonly GaugeDefinition<unknown, View>[]) {
-    this.#rows = rows
-    this.values = rows.map(() => 0)
+  constructor(definitions: readonly GaugeDefinition<unknown, View>[]) {
+    this.#definitions = definitions
+    this.values = definitions.map(() => 0)
   }
 
   add(view: View, brokerId: number): void {
     this.count++
-    for (const [at, { of, aggregation }] of this.#rows.entries()) {
+    for (const [index, { of, aggregation }] of this.#definitions.entries()) {
       const value = of(view, brokerId)
       if (value === null || Number.isNaN(value)) continue
-      const before = this.values[at] as number
-      this.values[at] = aggregation === 'max' ? Math.max(before, value) : before + value
+      const aggregate = this.values[index] as number
+      this.values[index] = aggregation === 'max' ? Math.max(aggregate, value) : aggregate + value
     }
   }
 }
@@ -117,14 +117,14 @@ interface TopicGauges {
 
 /**
  * The gauges of topics and partitions. They are reused across scrapes, and removed at the first scrape after their
- * topic is deleted. Topics with a slot get series, and so do their partitions, in name order until the series budget is
- * used up. The remainder is aggregated under `__other__`.
+ * topic is deleted. Topics with a slot (see TopicSlots) get series, and so do their partitions, in name order until the
+ * series budget is used up. The remainder is aggregated under `__other__`.
  */
 class PartitionSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
   readonly #brokerId: number
-  readonly #own = new Map<string, TopicGauges>()
+  readonly #gaugesByTopic = new Map<string, TopicGauges>()
   #seriesCount = 0
 
   constructor(cells: Cells, slots: TopicSlots, brokerId: number) {
@@ -139,26 +139,30 @@ class PartitionSeries {
   }
 
   /** Updates all gauges, one topic per step. `budget` is the maximum number of series. */
-  *update(names: readonly string[], find: (name: string) => TopicView | null, budget: number): Generator<void, void> {
+  *update(
+    names: readonly string[],
+    findTopic: (name: string) => TopicView | null,
+    budget: number
+  ): Generator<void, void> {
     this.#removeStaleTopics(names)
     const overflow = { topics: new Overflow(TOPIC_GAUGES), partitions: new Overflow(PARTITION_GAUGES) }
-    let left = budget
+    let remainingSeries = budget
     let droppedTopics = 0
     let droppedPartitions = 0
     for (const name of names) {
-      const topic = find(name)
+      const topic = findTopic(name)
       yield
       if (topic === null) continue
       const hasSlot = this.#slots.claim(name)
-      if (hasSlot) left -= TOPIC_GAUGES.length
-      const fits = hasSlot ? this.#partitionsWithinBudget(topic, left) : 0
-      left -= fits * PARTITION_GAUGES.length
-      if (hasSlot) this.#updateTopic(topic, fits)
+      if (hasSlot) remainingSeries -= TOPIC_GAUGES.length
+      const shownCount = hasSlot ? this.#partitionsWithinBudget(topic, remainingSeries) : 0
+      remainingSeries -= shownCount * PARTITION_GAUGES.length
+      if (hasSlot) this.#updateTopic(topic, shownCount)
       else overflow.topics.add(sumsOf(topic), this.#brokerId)
-      for (const partition of topic.partitions.slice(fits)) overflow.partitions.add(partition, this.#brokerId)
+      for (const partition of topic.partitions.slice(shownCount)) overflow.partitions.add(partition, this.#brokerId)
       if (this.#slots.isExcluded(name)) continue
       droppedTopics += hasSlot ? 0 : 1
-      droppedPartitions += topic.partitions.length - fits
+      droppedPartitions += topic.partitions.length - shownCount
     }
     this.#updateOverflow(overflow)
     for (const { key } of TOPIC_GAUGES) this.#cells[key].noteDropped(droppedTopics)
@@ -173,23 +177,23 @@ class PartitionSeries {
 
   #updateTopic(topic: TopicView, partitionCount: number): void {
     const { name } = topic
-    const own = this.#own.get(name) ?? { topic: this.#topicGauges(name), partitions: [] }
-    this.#own.set(name, own)
+    const gauges = this.#gaugesByTopic.get(name) ?? { topic: this.#topicGauges(name), partitions: [] }
+    this.#gaugesByTopic.set(name, gauges)
     const sums = sumsOf(topic)
-    for (const [at, { of }] of TOPIC_GAUGES.entries()) own.topic[at]?.set(of(sums, this.#brokerId) ?? 0)
-    if (own.partitions.length > partitionCount) this.#removePartitions(name, own, partitionCount)
-    for (const [at, partition] of topic.partitions.slice(0, partitionCount).entries()) {
-      this.#updatePartition(name, partition, (own.partitions[at] ??= []))
+    for (const [index, { of }] of TOPIC_GAUGES.entries()) gauges.topic[index]?.set(of(sums, this.#brokerId) ?? 0)
+    if (gauges.partitions.length > partitionCount) this.#removePartitions(name, gauges, partitionCount)
+    for (const [index, partition] of topic.partitions.slice(0, partitionCount).entries()) {
+      this.#updatePartition(name, partition, (gauges.partitions[index] ??= []))
     }
   }
 
   #updatePartition(topic: string, partition: PartitionView, gauges: (Gauge | undefined)[]): void {
-    for (const [at, { key, of }] of PARTITION_GAUGES.entries()) {
+    for (const [index, { key, of }] of PARTITION_GAUGES.entries()) {
       const value = of(partition, this.#brokerId)
-      if (value !== null) (gauges[at] ??= this.#cells[key].child(topic, String(partition.index))).set(value)
-      else if (gauges[at] !== undefined) {
+      if (value !== null) (gauges[index] ??= this.#cells[key].child(topic, String(partition.index))).set(value)
+      else if (gauges[index] !== undefined) {
         this.#cells[key].remove(topic, String(partition.index))
-        gauges[at] = undefined
+        gauges[index] = undefined
       }
     }
   }
@@ -205,32 +209,35 @@ class PartitionSeries {
     readonly topics: Overflow<TopicSums>
     readonly partitions: Overflow<PartitionView>
   }): void {
-    for (const [at, { key, aggregation }] of TOPIC_GAUGES.entries()) {
-      if (topics.count > 0 && aggregation !== null) this.#cells[key].child(OVERFLOW_LABEL).set(topics.values[at] ?? 0)
+    for (const [index, { key, aggregation }] of TOPIC_GAUGES.entries()) {
+      if (topics.count > 0 && aggregation !== null)
+        this.#cells[key].child(OVERFLOW_LABEL).set(topics.values[index] ?? 0)
       else this.#cells[key].remove(OVERFLOW_LABEL)
     }
-    for (const [at, { key, aggregation }] of PARTITION_GAUGES.entries()) {
+    for (const [index, { key, aggregation }] of PARTITION_GAUGES.entries()) {
       if (partitions.count === 0 || aggregation === null) this.#cells[key].remove(OVERFLOW_LABEL, OVERFLOW_LABEL)
-      else this.#cells[key].child(OVERFLOW_LABEL, OVERFLOW_LABEL).set(partitions.values[at] ?? 0)
+      else this.#cells[key].child(OVERFLOW_LABEL, OVERFLOW_LABEL).set(partitions.values[index] ?? 0)
     }
   }
 
   /** Removes the series of topics that were deleted or have lost their slot. */
   #removeStaleTopics(names: readonly string[]): void {
-    const present = new Set(names)
-    const ended = new Set([...this.#own.keys()].filter(name => !present.has(name) || !this.#slots.has(name)))
-    if (ended.size === 0) return
-    for (const name of ended) {
-      this.#own.delete(name)
+    const existingTopics = new Set(names)
+    const staleTopics = new Set(
+      [...this.#gaugesByTopic.keys()].filter(name => !existingTopics.has(name) || !this.#slots.has(name))
+    )
+    if (staleTopics.size === 0) return
+    for (const name of staleTopics) {
+      this.#gaugesByTopic.delete(name)
       this.#slots.release(name)
     }
-    for (const family of this.#families()) family.removeWhere(({ topic }) => ended.has(topic as string))
+    for (const family of this.#families()) family.removeWhere(({ topic }) => staleTopics.has(topic as string))
   }
 
-  #removePartitions(name: string, own: TopicGauges, from: number): void {
-    own.partitions.splice(from)
+  #removePartitions(name: string, gauges: TopicGauges, firstIndex: number): void {
+    gauges.partitions.splice(firstIndex)
     for (const { key } of PARTITION_GAUGES) {
-      this.#cells[key].removeWhere(({ topic, partition }) => topic === name && Number(partition) >= from)
+      this.#cells[key].removeWhere(({ topic, partition }) => topic === name && Number(partition) >= firstIndex)
     }
   }
 

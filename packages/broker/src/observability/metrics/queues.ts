@@ -27,7 +27,7 @@ import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { ifKnown, type LagGauge } from './lag.ts'
 
-const STATES = Object.entries({
+const JOB_STATES = Object.entries({
   ready: 'ready',
   inFlight: 'in_flight',
   delayed: 'delayed',
@@ -50,7 +50,7 @@ export const QUEUE_GAUGES: readonly LagGauge<QueueWithTotals>[] = [
   { key: 'queueOldestAge', of: ({ groupId, oldestAgeSeconds }) => ifKnown([groupId], oldestAgeSeconds) },
   {
     key: 'queueJobs',
-    of: ({ groupId, jobs }) => (jobs === null ? [] : STATES.map(([key, state]) => [[groupId, state], jobs[key]]))
+    of: ({ groupId, jobs }) => (jobs === null ? [] : JOB_STATES.map(([key, state]) => [[groupId, state], jobs[key]]))
   }
 ]
 
@@ -65,8 +65,8 @@ export function withTotals(queue: Omit<QueueView, 'state'>): QueueWithTotals {
   return { ...queue, ...queueSum(queue.partitions, queue.hiddenPartitions) }
 }
 
-export function queueTopicsOf({ groupId, partitions: all }: Omit<QueueView, 'state'>): QueueTopic[] {
-  const byTopic = Map.groupBy(all, ({ topic }) => topic)
+export function queueTopicsOf({ groupId, partitions: allPartitions }: Omit<QueueView, 'state'>): QueueTopic[] {
+  const byTopic = Map.groupBy(allPartitions, ({ topic }) => topic)
   return Array.from(byTopic, ([topic, partitions]) => ({ groupId, topic, partitions }))
 }
 
@@ -100,27 +100,27 @@ function fillGauges(
   queues: readonly QueueView[],
   limits: { groupsMax: number; seriesMax: number }
 ): void {
-  const ordered = queues
+  const sortedQueues = queues
     .map(withTotals)
     .sort((a, b) => b.knownBacklog - a.knownBacklog || (a.groupId < b.groupId ? -1 : 1))
-  const [own, others] = [ordered.slice(0, limits.groupsMax), ordered.slice(limits.groupsMax)]
-  for (const queue of own) set(cells, QUEUE_GAUGES, queue)
-  if (others.length > 0) {
-    const workerCount = others.reduce((sum, each) => sum + each.workerCount, 0)
-    const partitions = others.flatMap(each => each.partitions)
-    set(cells, QUEUE_GAUGES, withTotals({ groupId: OVERFLOW_LABEL, workerCount, partitions }))
-    cells.queueBacklog.noteDropped(others.length)
+  const [topQueues, otherQueues] = [sortedQueues.slice(0, limits.groupsMax), sortedQueues.slice(limits.groupsMax)]
+  for (const queue of topQueues) setGauges(cells, QUEUE_GAUGES, queue)
+  if (otherQueues.length > 0) {
+    const workerCount = otherQueues.reduce((sum, each) => sum + each.workerCount, 0)
+    const partitions = otherQueues.flatMap(each => each.partitions)
+    setGauges(cells, QUEUE_GAUGES, withTotals({ groupId: OVERFLOW_LABEL, workerCount, partitions }))
+    cells.queueBacklog.noteDropped(otherQueues.length)
   }
-  const topics = own.flatMap(queueTopicsOf)
+  const topics = topQueues.flatMap(queueTopicsOf)
   const otherTopics = topics.splice(Math.max(0, limits.seriesMax - seriesCount(cells)))
-  for (const topic of topics) set(cells, QUEUE_TOPIC_GAUGES, topic)
+  for (const topic of topics) setGauges(cells, QUEUE_TOPIC_GAUGES, topic)
   cells.queueRetentionHeadroom.noteDropped(otherTopics.length)
-  const partitions = [...others, ...otherTopics].flatMap(each => each.partitions)
+  const partitions = [...otherQueues, ...otherTopics].flatMap(each => each.partitions)
   if (partitions.length > 0)
-    set(cells, QUEUE_TOPIC_GAUGES, { groupId: OVERFLOW_LABEL, topic: OVERFLOW_LABEL, partitions })
+    setGauges(cells, QUEUE_TOPIC_GAUGES, { groupId: OVERFLOW_LABEL, topic: OVERFLOW_LABEL, partitions })
 }
 
-function set<View>(cells: Cells, gauges: readonly LagGauge<View>[], view: View): void {
+function setGauges<View>(cells: Cells, gauges: readonly LagGauge<View>[], view: View): void {
   for (const { key, of } of gauges) {
     const family = cells[key] as unknown as Family<Gauge>
     for (const [labels, value] of of(view)) family.child(...labels).set(value)
@@ -131,17 +131,17 @@ function seriesCount(cells: Cells): number {
   return QUEUE_FAMILIES.reduce((sum, key) => sum + cells[key].size, 0)
 }
 
-/** Series outlive their last share partition by this long, so that its last events are scraped. */
-const LINGER_MS = 300_000
+/** How long series are kept after their last share partition closes, so that the final values are scraped. */
+const SERIES_LINGER_MS = 300_000
 
-const TOTAL_OF = {
+const TOTAL_KEY_BY_OUTCOME = {
   completed: 'completed',
   dead_lettered: 'deadLettered',
   discarded: 'discarded',
   deleted: 'deleted'
 } as const satisfies Record<RecordOutcome, keyof JobTotals>
-const OUTCOMES = Object.keys(TOTAL_OF) as RecordOutcome[]
-const CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
+const OUTCOMES = Object.keys(TOTAL_KEY_BY_OUTCOME) as RecordOutcome[]
+const RETRY_CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
 
 export interface QueueEventsOptions extends Telemetry {
   /** The maximum number of (group, topic) pairs with their own series. */
@@ -183,9 +183,10 @@ export class QueueEvents implements ShareProbe {
         counters.deliveries.add(count)
       },
       finished: (outcome, count) => {
-        totals[TOTAL_OF[outcome]] += count
+        totals[TOTAL_KEY_BY_OUTCOME[outcome]] += count
         counters.finished[outcome].add(count)
-        if (outcome === 'discarded' || outcome === 'deleted') this.#remind(name, 'warn', { ...LOST[outcome], count })
+        if (outcome === 'discarded' || outcome === 'deleted')
+          this.#logRateLimited(name, 'warn', { ...JOBS_LOST_EVENTS[outcome], count })
       },
       retried(cause) {
         totals.retried++
@@ -193,15 +194,15 @@ export class QueueEvents implements ShareProbe {
       },
       invalidDelay: (offset, problem) => {
         counters.invalidDelays.add(1)
-        this.#remind(name, 'warn', { ...INVALID_DELAY, offset, problem: clientText(problem) })
+        this.#logRateLimited(name, 'warn', { ...INVALID_DELAY, offset, problem: clientText(problem) })
       },
       deadLetterFailed: err => {
         counters.deadLetterFailures.add(1)
-        this.#remind(name, 'error', { ...DEAD_LETTER_FAILED, err })
+        this.#logRateLimited(name, 'error', { ...DEAD_LETTER_FAILED, err })
       },
       failed: err => {
         counters.errors.add(1)
-        this.#remind(name, 'warn', { ...FAILED, err })
+        this.#logRateLimited(name, 'warn', { ...PARTITION_FAILED, err })
       },
       closed: () => {
         series.openCount--
@@ -230,17 +231,17 @@ export class QueueEvents implements ShareProbe {
   #removeUnused(): void {
     const { clock, metrics } = this.#options
     for (const [key, { labels, openCount, closedMs }] of this.#series) {
-      if (openCount > 0 || clock.monotonicMs() - closedMs < LINGER_MS) continue
+      if (openCount > 0 || clock.monotonicMs() - closedMs < SERIES_LINGER_MS) continue
       this.#series.delete(key)
       removeCounters(metrics.cells, labels)
     }
   }
 
-  /** One line a minute for each event, group and topic. */
-  #remind(
+  /** Logs at most one line per minute for each combination of event, group and topic. */
+  #logRateLimited(
     { groupId, topic, partition }: SharePartitionName,
     level: LogLevel,
-    { message, ...event }: Line & LogFields
+    { message, ...event }: LogEvent & LogFields
   ): void {
     const { log, repeated } = this.#options
     const fields = { ...event, group: clientText(groupId), topic, partition }
@@ -248,12 +249,12 @@ export class QueueEvents implements ShareProbe {
   }
 }
 
-interface Line {
+interface LogEvent {
   readonly event: string
   readonly message: string
 }
 
-const LOST = {
+const JOBS_LOST_EVENTS = {
   discarded: {
     event: 'queue_jobs_discarded',
     message: 'discarded failed jobs: set errors.deadletterqueue.topic.name on the group to keep them'
@@ -271,7 +272,7 @@ const DEAD_LETTER_FAILED = {
   event: 'queue_dead_letter_failed',
   message: 'failed to write dead letters: the jobs stay in the queue, and the write is retried'
 }
-const FAILED = {
+const PARTITION_FAILED = {
   event: 'queue_partition_failed',
   message: 'failed to load, write or read a share partition: its workers retry'
 }
@@ -288,7 +289,7 @@ function countersOf(cells: Cells, labels: Series['labels']) {
   return {
     deliveries: cells.queueDeliveries.child(...labels),
     finished: byLabel(OUTCOMES, outcome => cells.queueFinishedJobs.child(...labels, outcome)),
-    retries: byLabel(CAUSES, cause => cells.queueRetries.child(...labels, cause)),
+    retries: byLabel(RETRY_CAUSES, cause => cells.queueRetries.child(...labels, cause)),
     invalidDelays: cells.queueInvalidDelays.child(...labels),
     deadLetterFailures: cells.queueDeadLetterFailures.child(...labels),
     errors: cells.queueErrors.child(...labels)
@@ -297,7 +298,8 @@ function countersOf(cells: Cells, labels: Series['labels']) {
 
 function removeCounters(cells: Cells, labels: Series['labels']): void {
   for (const outcome of OUTCOMES) cells.queueFinishedJobs.remove(...labels, outcome)
-  for (const cause of CAUSES) cells.queueRetries.remove(...labels, cause)
+  for (const cause of RETRY_CAUSES) cells.queueRetries.remove(...labels, cause)
   const { queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors } = cells
-  for (const each of [queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors]) each.remove(...labels)
+  for (const family of [queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors])
+    family.remove(...labels)
 }

@@ -4,20 +4,20 @@ import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { type RemoteLogView, type RemoteView, totalLag, totalSize } from '../../cluster-view/remote-view.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
-type Logs = readonly RemoteLogView[]
+type RemoteLogs = readonly RemoteLogView[]
 
-function lagOf(logs: Logs, unit: 'bytes' | 'ms', divisor = 1): number | null {
+function lagOf(logs: RemoteLogs, unit: 'bytes' | 'ms', divisor = 1): number | null {
   const lag = totalLag(logs.map(({ uploadLag }) => uploadLag))
   return lag && lag[unit] / divisor
 }
 
 /** Each gauge covers the partitions of a topic that this broker leads. An unknown value (null) has no series. */
 export const REMOTE_TOPIC_GAUGES = [
-  { key: 'remoteSize', of: (logs: Logs) => totalSize(logs).sizeBytes },
-  { key: 'remoteSegments', of: (logs: Logs) => totalSize(logs).segments },
-  { key: 'remoteOriginSegments', of: (logs: Logs) => totalSize(logs).originSegments },
-  { key: 'remoteUploadLagBytes', of: (logs: Logs) => lagOf(logs, 'bytes') },
-  { key: 'remoteUploadLagSeconds', of: (logs: Logs) => lagOf(logs, 'ms', 1000) }
+  { key: 'remoteSize', of: (logs: RemoteLogs) => totalSize(logs).sizeBytes },
+  { key: 'remoteSegments', of: (logs: RemoteLogs) => totalSize(logs).segments },
+  { key: 'remoteOriginSegments', of: (logs: RemoteLogs) => totalSize(logs).originSegments },
+  { key: 'remoteUploadLagBytes', of: (logs: RemoteLogs) => lagOf(logs, 'bytes') },
+  { key: 'remoteUploadLagSeconds', of: (logs: RemoteLogs) => lagOf(logs, 'ms', 1000) }
 ] as const
 
 const GAUGES = [
@@ -38,9 +38,9 @@ export function bindRemoteState(
     const remote = view.remote()
     for (const key of GAUGES) cells[key].clear()
     if (remote === null) return
-    setStore(cells, remote, view.startedWallMs)
-    const byLabel = Map.groupBy(remote.ledLogs() ?? [], ({ topic }) => (slots.has(topic) ? topic : OVERFLOW_LABEL))
-    for (const [label, logs] of byLabel) setTopic(cells, label, logs)
+    setStoreGauges(cells, remote, view.startedWallMs)
+    const logsByLabel = Map.groupBy(remote.ledLogs() ?? [], ({ topic }) => (slots.has(topic) ? topic : OVERFLOW_LABEL))
+    for (const [label, logs] of logsByLabel) setTopicGauges(cells, label, logs)
   })
 }
 
@@ -49,7 +49,7 @@ export function backendOf(url: string | null): string {
   return url?.split(':', 1)[0]?.toLowerCase() ?? 'none'
 }
 
-function setStore(cells: Cells, remote: RemoteView, startedWallMs: number): void {
+function setStoreGauges(cells: Cells, remote: RemoteView, startedWallMs: number): void {
   const { url, state, cacheBytes, backupIntervalMs } = remote.store()
   const backend = backendOf(url)
   cells.remoteStoreUsable.child(backend).set(state === 'usable' ? 1 : 0)
@@ -59,7 +59,7 @@ function setStore(cells: Cells, remote: RemoteView, startedWallMs: number): void
   cells.backupLastCut.child(backend).set((remote.backup(backupIntervalMs, startedWallMs).lastCutMs ?? 0) / 1000)
 }
 
-function setTopic(cells: Cells, topic: string, logs: readonly RemoteLogView[]): void {
+function setTopicGauges(cells: Cells, topic: string, logs: readonly RemoteLogView[]): void {
   for (const { key, of } of REMOTE_TOPIC_GAUGES) {
     const value = of(logs)
     if (value !== null) cells[key].child(topic).set(value)

@@ -12,8 +12,8 @@ const OPERATIONS = ['put', 'get', 'list', 'delete'] as const
 /** Conditional writes and lookups of the owner file have these outcomes on a healthy store. */
 const EXPECTED_OUTCOMES: ReadonlySet<StoreRequest['outcome']> = new Set(['ok', 'not-found', 'exists'])
 
-/** For each task: the lines for a failure and for the recovery. */
-const TASKS = {
+/** The log events for the failure and the recovery of each task. A `cut` is a restore point of the backup. */
+const TASK_LOG_EVENTS = {
   check: {
     failed: { event: 'remote_store_unusable', message: 'the object store is unusable; uploads and cuts wait for it' },
     resumed: { event: 'remote_store_usable', message: 'the object store is usable again' }
@@ -31,28 +31,28 @@ const TASKS = {
     resumed: { event: 'remote_collect_resumed', message: 'object collection has resumed' }
   }
 } as const
-type Task = keyof typeof TASKS
+type Task = keyof typeof TASK_LOG_EVENTS
 
 export class RemoteMonitor implements RemoteProbe {
   readonly #url: string
   readonly #backend: string
   readonly #cells: BrokerMetrics['cells']
   readonly #log: Log
-  readonly #repeated: RepeatedLines
+  readonly #repeatedLines: RepeatedLines
   readonly #cacheReads: Readonly<Record<'hit' | 'miss', { add(count: number): void }>>
   /** Request counts for the admin API. They are separate from the metrics, which can be disabled. */
-  readonly #requests = OPERATIONS.map(operation => ({ operation, count: 0, failed: 0, bytes: 0 }))
-  /** The tasks whose last logged line is a failure, each with the partition that it was about. */
-  readonly #failing = new Map<Task, string>()
+  readonly #requestCounts = OPERATIONS.map(operation => ({ operation, count: 0, failed: 0, bytes: 0 }))
+  /** The tasks whose failure was logged and that have not recovered, each with the affected partition's name. */
+  readonly #failingTasks = new Map<Task, string>()
   /** The error of the last store check. Undefined until the first check completes. */
-  #problem: StoreError | null | undefined
+  #storeError: StoreError | null | undefined
 
   constructor({ url, metrics: { cells }, log, repeated }: Omit<Telemetry, 'clock'> & { readonly url: string }) {
     this.#url = url
     this.#backend = backendOf(url)
     this.#cells = cells
     this.#log = log.named('remote')
-    this.#repeated = repeated
+    this.#repeatedLines = repeated
     this.#cacheReads = { hit: cells.remoteCacheReads.child('hit'), miss: cells.remoteCacheReads.child('miss') }
     // Counters start at 0, because increase() misses the first event of a new series.
     for (const task of ['upload', 'download', 'cut', 'collect']) cells.remoteFailures.child(task)
@@ -63,12 +63,12 @@ export class RemoteMonitor implements RemoteProbe {
   }
 
   get view(): Omit<StoreView, 'backupIntervalMs' | 'cacheBytes'> {
-    const problem = this.#problem
+    const problem = this.#storeError
     return {
       state: problem === undefined ? 'checking' : (problem?.kind ?? 'usable'),
       url: this.#url,
       problem: problem?.message ?? null,
-      requests: this.#requests.map(counts => ({ ...counts }))
+      requests: this.#requestCounts.map(counts => ({ ...counts }))
     }
   }
 
@@ -76,7 +76,7 @@ export class RemoteMonitor implements RemoteProbe {
     this.#cells.remoteRequests.child(operation, outcome).add(1)
     this.#cells.remoteRequestDuration.child(operation).observe(durationMs / 1000)
     this.#cells.remoteRequestBytes.child(operation).add(bytes)
-    const counts = this.#requests.find(each => each.operation === operation)
+    const counts = this.#requestCounts.find(each => each.operation === operation)
     if (counts === undefined) return
     counts.count++
     counts.bytes += bytes
@@ -84,19 +84,19 @@ export class RemoteMonitor implements RemoteProbe {
   }
 
   storeChecked(problem: StoreError | null): void {
-    this.#problem = problem
-    if (problem === null) this.#succeeded('check')
-    else this.#failed('check', problem)
+    this.#storeError = problem
+    if (problem === null) this.#logRecovery('check')
+    else this.#logFailure('check', problem)
   }
 
   uploaded(partition: ProbedPartition, bytes: number): void {
     this.#cells.remoteUploadedBytes.child('segment').add(bytes)
-    this.#succeeded('upload', partition)
+    this.#logRecovery('upload', partition)
   }
 
   uploadFailed(partition: ProbedPartition, error: Error): void {
     this.#cells.remoteFailures.child('upload').add(1)
-    this.#failed('upload', error, partition)
+    this.#logFailure('upload', error, partition)
   }
 
   gapCommitted({ topic, index: partition }: ProbedPartition, offset: number, untilOffset: number): void {
@@ -107,7 +107,7 @@ export class RemoteMonitor implements RemoteProbe {
   corruptUploaded({ topic, index: partition }: ProbedPartition, offset: number): void {
     const message = `the only replica's batch at offset ${offset} has a CRC mismatch, and was uploaded unchanged`
     const fields = { event: 'remote_corrupt_batch_uploaded', topic, partition, offset }
-    this.#remind(`${topic}-${partition}`, 'error', `${message}; consumers must seek past it`, fields)
+    this.#logRateLimited(`${topic}-${partition}`, 'error', `${message}; consumers must seek past it`, fields)
   }
 
   cacheRead(isHit: boolean): void {
@@ -120,63 +120,68 @@ export class RemoteMonitor implements RemoteProbe {
     if (error.kind === 'corrupt' || error.kind === 'not-found') {
       this.#cells.remoteCorruptions.child(error.kind).add(1)
       const message = `a remote segment is corrupt or missing, and its records are not served: ${error.message}`
-      this.#remind(key, 'error', message, { event: 'remote_object_corrupt', ...fields })
+      this.#logRateLimited(key, 'error', message, { event: 'remote_object_corrupt', ...fields })
     } else {
       const message = `a download failed; consumers retry: ${error.message}`
-      this.#remind('', 'warn', message, { event: 'remote_download_failed', ...fields })
+      this.#logRateLimited('', 'warn', message, { event: 'remote_download_failed', ...fields })
     }
   }
 
   cutTaken(durationMs: number, bytes: number): void {
     this.#cells.backupCutDuration.child(this.#backend).observe(durationMs / 1000)
     this.#cells.remoteUploadedBytes.child('cut').add(bytes)
-    this.#succeeded('cut')
+    this.#logRecovery('cut')
   }
 
   cutFailed(error: Error): void {
     this.#cells.remoteFailures.child('cut').add(1)
-    this.#failed('cut', error)
+    this.#logFailure('cut', error)
   }
 
   collected(count: number, bytes: number): void {
     this.#cells.remoteCollectedObjects.child(this.#backend).add(count)
     this.#cells.remoteCollectedBytes.child(this.#backend).add(bytes)
-    this.#succeeded('collect')
+    this.#logRecovery('collect')
   }
 
   collectFailed(error: Error): void {
     this.#cells.remoteFailures.child('collect').add(1)
-    // The collector compares the retained cuts with the store, so it finds corrupt cuts and missing packs.
-    const kind = kindOf(error)
+    // Garbage collection checks the retained backups against the store, so it also finds corrupt or missing objects.
+    const kind = errorKindOf(error)
     if (kind === 'corrupt' || kind === 'not-found') this.#cells.remoteCorruptions.child(kind).add(1)
-    this.#failed('collect', error)
+    this.#logFailure('collect', error)
   }
 
-  #failed(task: Task, error: Error, partition?: ProbedPartition): void {
-    const { event, message } = TASKS[task].failed
-    const fields = { event, reason: kindOf(error), topic: partition?.topic, partition: partition?.index }
+  #logFailure(task: Task, error: Error, partition?: ProbedPartition): void {
+    const { event, message } = TASK_LOG_EVENTS[task].failed
+    const fields = { event, reason: errorKindOf(error), topic: partition?.topic, partition: partition?.index }
     // A recovery is logged only after a logged failure, so a flapping store writes two lines a minute.
-    if (this.#remind(fields.reason ?? '', 'warn', `${message}: ${error.message}`, fields))
-      this.#failing.set(task, nameOf(partition))
+    if (this.#logRateLimited(fields.reason ?? '', 'warn', `${message}: ${error.message}`, fields))
+      this.#failingTasks.set(task, partitionNameOf(partition))
   }
 
   /** Logs a recovery. An upload counts only if it belongs to the partition that failed. */
-  #succeeded(task: Task, partition?: ProbedPartition): void {
-    if (this.#failing.get(task) !== nameOf(partition)) return
-    this.#failing.delete(task)
-    const { event, message } = TASKS[task].resumed
+  #logRecovery(task: Task, partition?: ProbedPartition): void {
+    if (this.#failingTasks.get(task) !== partitionNameOf(partition)) return
+    this.#failingTasks.delete(task)
+    const { event, message } = TASK_LOG_EVENTS[task].resumed
     this.#log.info(message, { event, topic: partition?.topic, partition: partition?.index })
   }
 
-  #remind(key: string, level: LogLevel, message: string, fields: LogFields & { readonly event: string }): boolean {
-    return this.#repeated.remind(`${fields.event} ${key}`, { log: this.#log, level, message, fields })
+  #logRateLimited(
+    key: string,
+    level: LogLevel,
+    message: string,
+    fields: LogFields & { readonly event: string }
+  ): boolean {
+    return this.#repeatedLines.remind(`${fields.event} ${key}`, { log: this.#log, level, message, fields })
   }
 }
 
-function kindOf(error: Error): StoreError['kind'] | undefined {
+function errorKindOf(error: Error): StoreError['kind'] | undefined {
   return (error as Partial<StoreError>).kind
 }
 
-function nameOf(partition: ProbedPartition | undefined): string {
+function partitionNameOf(partition: ProbedPartition | undefined): string {
   return partition === undefined ? '' : `${partition.topic}-${partition.index}`
 }

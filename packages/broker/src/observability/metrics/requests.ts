@@ -27,7 +27,7 @@ export interface RequestBinding {
   /** Receives the wait times of delayed requests. */
   readonly waits: WaitProbe
   /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
-  readonly onError?: (request: TrackedRequest, first: number, serverError: number) => void
+  readonly onError?: (request: TrackedRequest, firstError: number, serverError: number) => void
 }
 
 const WAIT_OF_API: Readonly<Record<string, WaitOperation>> = {
@@ -68,18 +68,18 @@ interface SliCells {
 
 /** The metrics of one request phase of one API. */
 class PhaseCells {
-  readonly #time: Counter
-  readonly #seconds: Histogram
+  readonly #totalSeconds: Counter
+  readonly #histogram: Histogram
 
   constructor(time: Counter, seconds: Histogram) {
-    this.#time = time
-    this.#seconds = seconds
+    this.#totalSeconds = time
+    this.#histogram = seconds
   }
 
   spent(ms: number): void {
     const seconds = ms > 0 ? ms / 1000 : 0
-    this.#time.value += seconds
-    this.#seconds.observe(seconds)
+    this.#totalSeconds.value += seconds
+    this.#histogram.observe(seconds)
   }
 }
 
@@ -94,7 +94,7 @@ class ApiCells {
   readonly requestSize: Histogram
   readonly responseSize: Histogram
   readonly completionPhase: Phase
-  /** Access these with literal property names: a computed key costs more than the update itself. */
+  /** The metrics of each phase. Use literal property names: a computed key costs more than the update itself. */
   readonly phases: Readonly<Record<Phase, PhaseCells>>
   readonly waitOperation: WaitOperation | null
   readonly walk: ErrorWalk
@@ -112,7 +112,7 @@ class ApiCells {
   goodCount = 0
   badCount = 0
 
-  readonly #visit = (code: number, isNested: boolean): void => {
+  readonly #visitErrorCode = (code: number, isNested: boolean): void => {
     if (code !== 0 && this.#countError(code, isNested) === 'server') this.badCount++
     else if (isNested) this.goodCount++
   }
@@ -133,16 +133,19 @@ class ApiCells {
     this.waitOperation = isFollower ? null : (WAIT_OF_API[name] ?? null)
     this.walk = compileErrorWalk(response.fields)
     this.sli = isFollower ? null : sliCellsOf(cells, name)
-    const shared = APIS_WITH_PHASE_HISTOGRAMS.has(name) ? label : 'other'
-    const phase = (phaseName: Phase) =>
-      new PhaseCells(cells.requestPhaseTime.child(label, phaseName), cells.requestPhase.child(shared, phaseName))
+    const histogramLabel = APIS_WITH_PHASE_HISTOGRAMS.has(name) ? label : 'other'
+    const phaseCells = (phaseName: Phase) =>
+      new PhaseCells(
+        cells.requestPhaseTime.child(label, phaseName),
+        cells.requestPhase.child(histogramLabel, phaseName)
+      )
     this.phases = {
-      queue: phase('queue'),
-      local: phase('local'),
-      commit: phase('commit'),
-      remote: phase('remote'),
-      response_queue: phase('response_queue'),
-      send: phase('send')
+      queue: phaseCells('queue'),
+      local: phaseCells('local'),
+      commit: phaseCells('commit'),
+      remote: phaseCells('remote'),
+      response_queue: phaseCells('response_queue'),
+      send: phaseCells('send')
     }
   }
 
@@ -157,7 +160,7 @@ class ApiCells {
     this.firstError = 0
     this.serverError = 0
     this.isRejected = false
-    this.walk(response, this.#visit)
+    this.walk(response, this.#visitErrorCode)
     return this.firstError !== 0
   }
 
@@ -172,9 +175,9 @@ class ApiCells {
 
   #createErrorSeries(code: number): { readonly counter: Counter; readonly errorClass: ErrorClass } {
     const { name, errorClass } = classifyError(code)
-    const found = { counter: this.#cells.requestErrors.child(this.#name, name, errorClass), errorClass }
-    this.#errors.set(code, found)
-    return found
+    const errorSeries = { counter: this.#cells.requestErrors.child(this.#name, name, errorClass), errorClass }
+    this.#errors.set(code, errorSeries)
+    return errorSeries
   }
 }
 
@@ -182,23 +185,23 @@ class ApiCells {
 class ApiTable {
   readonly #cells: BrokerMetrics['cells']
   readonly #bySlot: ApiCells[] = []
-  readonly #fetch: MeasuredApi | null = null
+  readonly #fetchApi: MeasuredApi | null = null
   readonly #followerSlot: number
 
   constructor(cells: BrokerMetrics['cells'], apis: Iterable<MeasuredApi>) {
     this.#cells = cells
     for (const api of apis) {
       this.#bySlot[api.key] = new ApiCells(cells, api, apiLabel(api.name))
-      if (api.name === 'Fetch') this.#fetch = api
+      if (api.name === 'Fetch') this.#fetchApi = api
     }
     this.#followerSlot = this.#bySlot.length
   }
 
   slotOf(request: TrackedRequest): number {
-    const fetch = this.#fetch
-    if (request.apiKey !== fetch?.key || !isFromBroker(request)) return request.apiKey
+    const fetchApi = this.#fetchApi
+    if (request.apiKey !== fetchApi?.key || !isFromBroker(request)) return request.apiKey
     // Created on first use: a single broker has no followers.
-    this.#bySlot[this.#followerSlot] ??= new ApiCells(this.#cells, fetch, FETCH_FOLLOWER)
+    this.#bySlot[this.#followerSlot] ??= new ApiCells(this.#cells, fetchApi, FETCH_FOLLOWER)
     return this.#followerSlot
   }
 
@@ -213,15 +216,17 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
   const { cells } = metrics
   const table = new ApiTable(cells, apis)
   const parseErrors = seriesByLabel(Object.values(PARSE_ERRORS), reason => cells.requestParseErrors.child(reason))
-  const ended = new MeasurementBuffer(10, (numbers, at) => recordFinished(table.at(numbers[at] as number), numbers, at))
-  const sent = new MeasurementBuffer(3, (numbers, at) => {
+  const finishedRows = new MeasurementBuffer(10, (numbers, at) =>
+    recordFinished(table.at(numbers[at] as number), numbers, at)
+  )
+  const sentRows = new MeasurementBuffer(3, (numbers, at) => {
     const { phases } = table.at(numbers[at] as number)
     phases.response_queue.spent(numbers[at + 1] as number)
     phases.send.spent(numbers[at + 2] as number)
   })
   metrics.beforeRender(() => {
-    ended.flush()
-    sent.flush()
+    finishedRows.flush()
+    sentRows.flush()
   })
   return {
     trailingBytes: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
@@ -232,7 +237,7 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
       const api = table.at(slot)
       api.inFlight.add(-1)
       const hasErrors = api.countErrors(response)
-      bufferFinished(api, slot, request, ended)
+      bufferFinished(api, slot, request, finishedRows)
       recordLatency(api, request, limits())
       if (hasErrors) onError?.(request, api.firstError, api.serverError)
       reportWait(waits, api, request)
@@ -245,8 +250,8 @@ export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onEr
       api.sli?.available.bad.add(1)
     },
     sent(request, flushedMs, sentMs) {
-      const { numbers } = sent
-      const at = sent.next()
+      const { numbers } = sentRows
+      const at = sentRows.next()
       numbers[at] = table.slotOf(request)
       numbers[at + 1] = flushedMs - request.readyMs
       numbers[at + 2] = sentMs - flushedMs
@@ -317,12 +322,12 @@ function reportWait(waits: WaitProbe, api: ApiCells, request: TrackedRequest): v
 function sliCellsOf(cells: BrokerMetrics['cells'], name: string): SliCells | null {
   if (name !== 'Produce' && name !== 'Fetch') return null
   const isProduce = name === 'Produce'
-  const stem = isProduce ? 'produce' : 'fetch'
-  const pair = (sli: string) => seriesByLabel(['good', 'bad'], result => cells.sliEvents.child(sli, result))
+  const sliPrefix = isProduce ? 'produce' : 'fetch'
+  const sliCounters = (sli: string) => seriesByLabel(['good', 'bad'], result => cells.sliEvents.child(sli, result))
   return {
     latency: isProduce ? cells.produceLatency : cells.consumeLatency,
-    available: pair(`${stem}_availability`),
-    fast: pair(`${stem}_latency`),
+    available: sliCounters(`${sliPrefix}_availability`),
+    fast: sliCounters(`${sliPrefix}_latency`),
     thresholdMs: isProduce ? limits => limits['slo.produce.latency.ms'] : limits => limits['slo.fetch.latency.ms']
   }
 }
@@ -330,34 +335,35 @@ function sliCellsOf(cells: BrokerMetrics['cells'], name: string): SliCells | nul
 const BUFFERED_ROWS = 256
 
 /**
- * Updating a dozen metrics per request misses the CPU cache for each of them. Rows are contiguous in memory, and while
- * a batch is flushed, the metrics stay in the cache from one row to the next.
+ * Buffers measurements as rows of numbers, and records them in batches. Updating a dozen metrics per request misses the
+ * CPU cache for each of them. Rows are contiguous in memory, and while a batch is flushed, the metrics stay in the
+ * cache from one row to the next.
  */
 export class MeasurementBuffer {
   /** The buffered rows. `next` returns the index at which to write a row. */
   readonly numbers: Float64Array
-  readonly #width: number
-  readonly #count: (numbers: Float64Array, at: number) => void
-  #end = 0
+  readonly #columnCount: number
+  readonly #recordRow: (numbers: Float64Array, at: number) => void
+  #usedLength = 0
 
-  constructor(width: number, count: (numbers: Float64Array, at: number) => void) {
-    this.numbers = new Float64Array(BUFFERED_ROWS * width)
-    this.#width = width
-    this.#count = count
+  constructor(columnCount: number, recordRow: (numbers: Float64Array, at: number) => void) {
+    this.numbers = new Float64Array(BUFFERED_ROWS * columnCount)
+    this.#columnCount = columnCount
+    this.#recordRow = recordRow
   }
 
   /** Reserves a row and returns its start index. The caller must write every column. */
   next(): number {
-    if (this.#end === this.numbers.length) this.flush()
-    const at = this.#end
-    this.#end += this.#width
+    if (this.#usedLength === this.numbers.length) this.flush()
+    const at = this.#usedLength
+    this.#usedLength += this.#columnCount
     return at
   }
 
   /** Flushes the buffered rows. Call before the metrics are read. */
   flush(): void {
-    for (let at = 0; at < this.#end; at += this.#width) this.#count(this.numbers, at)
-    this.#end = 0
+    for (let at = 0; at < this.#usedLength; at += this.#columnCount) this.#recordRow(this.numbers, at)
+    this.#usedLength = 0
   }
 }
 
@@ -383,10 +389,10 @@ const OPERATIONS = Object.keys(API_OF_WAIT) as WaitOperation[]
 
 type PartitionWaitCounts = { readonly fetch: number; readonly produce: number }
 
-/** Reports delayed requests. `inPartitions` yields the number of requests that wait on each partition. */
+/** Reports delayed requests. `waitCounts` yields the number of requests that wait on each partition. */
 export function bindWaits(
   metrics: BrokerMetrics,
-  inPartitions: () => Iterable<PartitionWaitCounts> = () => []
+  waitCounts: () => Iterable<PartitionWaitCounts> = () => []
 ): WaitProbe {
   const { cells } = metrics
   const byOperation = seriesByLabel(OPERATIONS, operation => ({
@@ -398,7 +404,7 @@ export function bindWaits(
     for (const operation of OPERATIONS) {
       cells.purgatorySize.child(operation).set(cells.requestsInFlight.child(API_OF_WAIT[operation]).value)
     }
-    collectWatchKeys(metrics, inPartitions())
+    collectWatchKeys(metrics, waitCounts())
   })
   return {
     waited(operation, waitedMs, result) {
@@ -409,9 +415,9 @@ export function bindWaits(
   }
 }
 
-function collectWatchKeys({ cells }: BrokerMetrics, inPartitions: Iterable<PartitionWaitCounts>): void {
+function collectWatchKeys({ cells }: BrokerMetrics, waitCounts: Iterable<PartitionWaitCounts>): void {
   const keys = { fetch: 0, produce: 0 }
-  for (const { fetch, produce } of inPartitions) {
+  for (const { fetch, produce } of waitCounts) {
     keys.fetch += fetch
     keys.produce += produce
   }

@@ -37,7 +37,7 @@ export type ErrorVisitor = (code: number, isNested: boolean) => void
 export type ErrorWalk = (response: object, visit: ErrorVisitor) => void
 
 type Struct = Readonly<Record<string, unknown>>
-type Step = (struct: Struct, visit: ErrorVisitor) => void
+type WalkStep = (struct: Struct, visit: ErrorVisitor) => void
 
 /** Compiles a response schema into a function that visits only the fields that contain error codes. */
 export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
@@ -45,22 +45,22 @@ export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
   return step === null ? () => {} : (response, visit) => step(response as Struct, visit)
 }
 
-function compile(fields: readonly FieldSpec[], isNested: boolean): Step | null {
+function compile(fields: readonly FieldSpec[], isNested: boolean): WalkStep | null {
   const steps = fields.map(field => compileField(field, isNested)).filter(step => step !== null)
-  const [only] = steps
-  if (only === undefined) return null
-  if (steps.length === 1) return only
+  const [firstStep] = steps
+  if (firstStep === undefined) return null
+  if (steps.length === 1) return firstStep
   return (struct, visit) => {
     for (const step of steps) step(struct, visit)
   }
 }
 
-function compileField({ name, type }: FieldSpec, isNested: boolean): Step | null {
+function compileField({ name, type }: FieldSpec, isNested: boolean): WalkStep | null {
   if (name === 'errorCode' && type.kind === 'int16') return (struct, visit) => visit(codeOf(struct), isNested)
   if (name === 'acknowledgeErrorCode') return visitAcknowledgeError
   if (type.kind === 'struct') {
-    const inner = compile(type.fields, true)
-    return inner && ((struct, visit) => walkStruct(inner, struct[name], visit))
+    const nestedStep = compile(type.fields, true)
+    return nestedStep && ((struct, visit) => walkStruct(nestedStep, struct[name], visit))
   }
   if (type.kind !== 'array' || type.element.kind !== 'struct') return null
   const inner = compile(type.element.fields, true)
@@ -76,11 +76,11 @@ function codeOf({ errorCode }: Struct): number {
   return typeof errorCode === 'number' ? errorCode : 0
 }
 
-function walkStruct(inner: Step, value: unknown, visit: ErrorVisitor): void {
-  if (value !== null && value !== undefined) inner(value as Struct, visit)
+function walkStruct(nestedStep: WalkStep, value: unknown, visit: ErrorVisitor): void {
+  if (value !== null && value !== undefined) nestedStep(value as Struct, visit)
 }
 
-function walkArray(inner: Step, value: unknown, visit: ErrorVisitor): void {
+function walkArray(nestedStep: WalkStep, value: unknown, visit: ErrorVisitor): void {
   if (!Array.isArray(value)) return
-  for (const element of value as readonly Struct[]) inner(element, visit)
+  for (const element of value as readonly Struct[]) nestedStep(element, visit)
 }

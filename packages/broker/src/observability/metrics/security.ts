@@ -30,7 +30,7 @@ export function bindAuthentication(
   { listener, host, connectionId, isUser }: AuthenticatingClient
 ): AuthenticationProbe {
   const clientFields = { listener, client_host: host, connection_id: connectionId }
-  const count = (
+  const countAttempt = (
     mechanism: string,
     result: 'success' | 'failure',
     tookMs: number,
@@ -43,26 +43,34 @@ export function bindAuthentication(
   }
   return {
     succeeded(mechanism, user, { tookMs, isReauthentication }) {
-      count(mechanism, 'success', tookMs, isReauthentication)
+      countAttempt(mechanism, 'success', tookMs, isReauthentication)
       if (!log.isEnabled('debug')) return
       log.debug('client authenticated', { event: 'authenticated', ...clientFields, mechanism, user: clientText(user) })
     },
     failed(mechanism, { reason, user, message }, { tookMs, isReauthentication }) {
-      count(mechanism, 'failure', tookMs, isReauthentication)
+      countAttempt(mechanism, 'failure', tookMs, isReauthentication)
       cells.authenticationFailures.add(1)
       cells.saslFailures.child(mechanism, reason).add(1)
-      const named = user === null ? {} : { user: clientText(user) }
+      const userField = user === null ? {} : { user: clientText(user) }
       const fields = {
         event: 'authentication_failed',
         ...clientFields,
         mechanism,
-        ...named,
+        ...userField,
         reason: clientText(message)
       }
       const line = { log, level: 'warn', message: 'authentication failed', fields } as const
       repeated.remind(`authentication ${host} ${reason} ${user ?? ''}`, line)
-      const isKnown = user !== null && isUser(user)
-      audit?.authenticationFailed({ listener, host, connectionId, mechanism, user, isUser: isKnown, reason: message })
+      const userExists = user !== null && isUser(user)
+      audit?.authenticationFailed({
+        listener,
+        host,
+        connectionId,
+        mechanism,
+        user,
+        isUser: userExists,
+        reason: message
+      })
     },
     expired: () => cells.expiredConnections.add(1)
   }
@@ -137,13 +145,13 @@ const QUOTA_TYPES = ['produce', 'fetch', 'request', 'controller'] as const
 
 export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaProbe {
   const { cells } = metrics
-  const times = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottle.child(name))
-  const counts = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottled.child(name))
+  const throttleTimes = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottle.child(name))
+  const throttleCounts = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottled.child(name))
   metrics.beforeRender(() => cells.quotas.set(image.quotas.size))
   return {
     throttled(quota, durationMs) {
-      times[quota].observe(durationMs / 1000)
-      counts[quota].add(1)
+      throttleTimes[quota].observe(durationMs / 1000)
+      throttleCounts[quota].add(1)
     }
   }
 }
@@ -152,9 +160,9 @@ export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'q
 export function accessProbe({
   metrics,
   audit,
-  ...reports
+  ...sinks
 }: AuthorizationSinks & { readonly metrics: BrokerMetrics; readonly audit: AccessProbe | null }): AccessProbe {
-  const probe = bindAuthorization(metrics, reports)
+  const probe = bindAuthorization(metrics, sinks)
   if (audit === null) return probe
   return {
     decided(authorization) {

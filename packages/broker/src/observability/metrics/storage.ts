@@ -23,7 +23,7 @@ export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms:
 
 /** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
 export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
-  const slow = slowStorage(log, repeated)
+  const logSlow = slowStorage(log, repeated)
   const flushes = seriesByLabel(['append', 'limit'], trigger => cells.logFlushes.child(trigger))
   const rebuilds = seriesByLabel(['missing', 'wrong'], reason => cells.indexRebuilds.child(reason))
   return {
@@ -32,12 +32,12 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
       cells.messagesStored.value += records
       cells.bytesStored.value += bytes
       cells.logAppend.observe(durationMs / 1000)
-      if (durationMs > SLOW_STORAGE_MS) slow('append', durationMs)
+      if (durationMs > SLOW_STORAGE_MS) logSlow('append', durationMs)
     },
     flushed(durationMs, trigger) {
       cells.logFlush.observe(durationMs / 1000)
       flushes[trigger].value++
-      if (durationMs > SLOW_STORAGE_MS) slow('flush', durationMs)
+      if (durationMs > SLOW_STORAGE_MS) logSlow('flush', durationMs)
     },
     rolled() {
       cells.segmentRolls.add(1)
@@ -46,7 +46,7 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
     readBytes(bytes, durationMs) {
       cells.logReadBytes.value += bytes
       cells.logRead.observe(durationMs / 1000)
-      if (durationMs > SLOW_STORAGE_MS) slow('read', durationMs)
+      if (durationMs > SLOW_STORAGE_MS) logSlow('read', durationMs)
     },
     producersExpired: count => cells.producerExpirations.add(count),
     segmentsDeleted(segments, bytes) {
@@ -145,16 +145,16 @@ export interface LogSources {
 export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSources, clock: Clock): void {
   const { cells } = metrics
   metrics.beforeRender(() => {
-    let unflushed = 0
+    let unflushedRecords = 0
     let producers = 0
-    let sinceMs = Number.POSITIVE_INFINITY
+    let oldestUnsyncedMs = Number.POSITIVE_INFINITY
     for (const log of logs()) {
-      unflushed += log.logEndOffset - log.durableEndOffset
+      unflushedRecords += log.logEndOffset - log.durableEndOffset
       producers += log.producerCount
-      if (log.unsyncedSinceMs >= 0) sinceMs = Math.min(sinceMs, log.unsyncedSinceMs)
+      if (log.unsyncedSinceMs >= 0) oldestUnsyncedMs = Math.min(oldestUnsyncedMs, log.unsyncedSinceMs)
     }
-    cells.unflushedMessages.set(unflushed)
-    cells.unflushedOldest.set(unflushed === 0 ? 0 : Math.max(0, clock.monotonicMs() - sinceMs) / 1000)
+    cells.unflushedMessages.set(unflushedRecords)
+    cells.unflushedOldest.set(unflushedRecords === 0 ? 0 : Math.max(0, clock.monotonicMs() - oldestUnsyncedMs) / 1000)
     cells.producerIds.set(producers)
     cells.openSegmentFiles.set(openFiles())
   })
@@ -173,10 +173,10 @@ export function bindDisks(
     for (const reason of ['stall', 'space', 'full']) cells.logDirectoryRefusing.child(path, reason)
   }
   // The reason `full` covers two states: the disk reserve is in use, or writes fail.
-  const full = new Map<string, { isReserveInUse: boolean; isFailing: boolean }>()
+  const diskFullStates = new Map<string, { isReserveInUse: boolean; isFailing: boolean }>()
   const updateFullGauge = (path: string, change: { isReserveInUse?: boolean; isFailing?: boolean }): void => {
-    const state = { isReserveInUse: false, isFailing: false, ...full.get(path), ...change }
-    full.set(path, state)
+    const state = { isReserveInUse: false, isFailing: false, ...diskFullStates.get(path), ...change }
+    diskFullStates.set(path, state)
     cells.logDirectoryRefusing.child(path, 'full').set(state.isReserveInUse || state.isFailing ? 1 : 0)
   }
   return {
@@ -211,10 +211,11 @@ export function bindDisks(
       if (problem === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
       else log.error(problem, { event: 'disk_full', log_dir: path })
     },
-    writesFailing(path, failing) {
-      updateFullGauge(path, { isFailing: failing !== null })
-      if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
-      else log.error(failing, { event: 'disk_full', log_dir: path })
+    writesFailing(path, failureMessage) {
+      updateFullGauge(path, { isFailing: failureMessage !== null })
+      if (failureMessage === null)
+        log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
+      else log.error(failureMessage, { event: 'disk_full', log_dir: path })
     },
     spaceRejection(path, problem) {
       cells.logDirectoryRefusing.child(path, 'space').set(problem === null ? 0 : 1)
@@ -273,14 +274,16 @@ export function bindPurgeHolds(metrics: BrokerMetrics, leaderships: () => Iterab
 }
 
 function removedCounter(family: BrokerMetrics['cells']['compactionRecordsRemoved']): (stats: CompactionStats) => void {
-  const removed = seriesByLabel(['superseded', 'tombstone', 'aborted', 'marker', 'keyless'], each => family.child(each))
+  const counters = seriesByLabel(['superseded', 'tombstone', 'aborted', 'marker', 'keyless'], reason =>
+    family.child(reason)
+  )
   return ({ recordsRead, recordsKept, tombstonesDropped, abortedDropped, markersDropped, keylessDropped }) => {
-    removed.tombstone.add(tombstonesDropped)
-    removed.aborted.add(abortedDropped)
-    removed.marker.add(markersDropped)
-    removed.keyless.add(keylessDropped)
-    const withOtherReason = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
-    removed.superseded.add(Math.max(0, recordsRead - recordsKept - withOtherReason))
+    counters.tombstone.add(tombstonesDropped)
+    counters.aborted.add(abortedDropped)
+    counters.marker.add(markersDropped)
+    counters.keyless.add(keylessDropped)
+    const otherDroppedCount = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
+    counters.superseded.add(Math.max(0, recordsRead - recordsKept - otherDroppedCount))
   }
 }
 
@@ -304,7 +307,7 @@ export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): Retentio
   }
 }
 
-/** Never throws, even if the wall clock is outside the range of Date. */
+/** Formats a time as ISO 8601, or as a plain number if it is outside the range of Date. */
 function isoTime(ms: number): string {
   return Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : String(ms)
 }

@@ -7,7 +7,7 @@ export class TopicSlots {
   readonly #limit: () => number
   readonly #isInternal: (topic: string) => boolean
   readonly #filter: TopicFilter | null
-  readonly #taken = new Set<string>()
+  readonly #topicsWithSlot = new Set<string>()
   #generation = 0
 
   /** `limit` returns `metrics.topics.max`. Internal topics never get a slot. A null filter admits all others. */
@@ -24,18 +24,18 @@ export class TopicSlots {
 
   /** True when the topic has a slot, or gets one now. */
   claim(topic: string): boolean {
-    if (this.#taken.has(topic)) return true
-    if (this.#taken.size >= this.#limit() || this.isExcluded(topic)) return false
-    this.#taken.add(topic)
+    if (this.#topicsWithSlot.has(topic)) return true
+    if (this.#topicsWithSlot.size >= this.#limit() || this.isExcluded(topic)) return false
+    this.#topicsWithSlot.add(topic)
     return true
   }
 
   has(topic: string): boolean {
-    return this.#taken.has(topic)
+    return this.#topicsWithSlot.has(topic)
   }
 
   release(topic: string): void {
-    this.#taken.delete(topic)
+    this.#topicsWithSlot.delete(topic)
   }
 
   /** Whether the topic is internal or filtered out, as opposed to beyond the limit. */
@@ -47,9 +47,9 @@ export class TopicSlots {
   reloadFilter(): readonly string[] {
     if (this.#filter?.reload() !== true) return []
     this.#generation++
-    const lost = [...this.#taken].filter(topic => this.isExcluded(topic))
-    for (const topic of lost) this.#taken.delete(topic)
-    return lost
+    const excludedTopics = [...this.#topicsWithSlot].filter(topic => this.isExcluded(topic))
+    for (const topic of excludedTopics) this.#topicsWithSlot.delete(topic)
+    return excludedTopics
   }
 }
 
@@ -64,18 +64,18 @@ export interface FilterSettings {
 }
 
 export class TopicFilter {
-  readonly #texts: () => FilterSettings
+  readonly #readSettings: () => FilterSettings
   readonly #compile: (text: string) => Pattern
-  #current: FilterSettings
+  #compiledSettings: FilterSettings
   #include: Pattern
   #exclude: Pattern
 
-  /** `texts` returns the current settings. `compile` must accept every pattern that the settings accept. */
-  constructor(texts: () => FilterSettings, compile: (text: string) => Pattern) {
-    this.#texts = texts
+  /** `compile` must accept every pattern that passes the validation of the settings. */
+  constructor(readSettings: () => FilterSettings, compile: (text: string) => Pattern) {
+    this.#readSettings = readSettings
     this.#compile = compile
-    const { include, exclude } = texts()
-    this.#current = { include, exclude }
+    const { include, exclude } = readSettings()
+    this.#compiledSettings = { include, exclude }
     this.#include = compile(include)
     this.#exclude = compile(exclude)
   }
@@ -87,11 +87,11 @@ export class TopicFilter {
 
   /** Recompiles the patterns if their settings have changed, and returns whether they have. */
   reload(): boolean {
-    const { include, exclude } = this.#texts()
-    if (include === this.#current.include && exclude === this.#current.exclude) return false
+    const { include, exclude } = this.#readSettings()
+    if (include === this.#compiledSettings.include && exclude === this.#compiledSettings.exclude) return false
     this.#include = this.#compile(include)
     this.#exclude = this.#compile(exclude)
-    this.#current = { include, exclude }
+    this.#compiledSettings = { include, exclude }
     return true
   }
 }

@@ -23,16 +23,18 @@ const INVALID_BATCH_REASONS: Partial<Record<ErrorName, string>> = {
 /** Counts produced and fetched records. `slots` decides which topics have their own series. */
 export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): PartitionProbe {
   const series = new TopicSeries(cells, slots)
-  const acks = new Map([-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))]))
+  const acksCounters = new Map(
+    [-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))])
+  )
   const otherAcks = cells.produceAcks.child('other')
   const fetches = seriesByLabel(['session', 'sessionless', 'empty'], kind => cells.fetches.child(kind))
   const batches = seriesByLabel(CODEC_NAMES, codec => cells.produceBatches.child(codec))
   const invalid = seriesByLabel(Object.values(INVALID_BATCH_REASONS), reason => cells.invalidRecords.child(reason))
-  const shared = { cells, batches, invalid, series, slots }
+  const sharedMetrics = { cells, batches, invalid, series, slots }
   return {
-    forTopic: name => new TopicMetrics(shared, name),
-    produceHandled(requested) {
-      const counter = acks.get(requested) ?? otherAcks
+    forTopic: name => new TopicMetrics(sharedMetrics, name),
+    produceHandled(requestedAcks) {
+      const counter = acksCounters.get(requestedAcks) ?? otherAcks
       counter.value++
     },
     fetchHandled(isEmpty, isInSession = false) {
@@ -43,7 +45,7 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   }
 }
 
-/** What the probes of all topics share. */
+/** The metrics that the probes of all topics share. */
 interface SharedMetrics {
   readonly cells: Cells
   /** The counters of produced batches by codec, and of invalid batches by reason. */
@@ -54,86 +56,86 @@ interface SharedMetrics {
 }
 
 class TopicMetrics implements TopicProbe {
-  readonly #shared: SharedMetrics
+  readonly #sharedMetrics: SharedMetrics
   readonly #name: string
-  /** Null until the topic has traffic, so that an idle topic takes no slot from a busy one. */
-  #own: TopicCells | null = null
-  /** The generation of TopicSlots in which `#own` was looked up. */
+  /** The topic's counters. Null until it has traffic, so that idle topics do not use up `metrics.topics.max`. */
+  #cachedCells: TopicCells | null = null
+  /** The generation of TopicSlots in which `#cachedCells` was looked up. */
   #generation = 0
   #isDeleted = false
 
-  constructor(shared: SharedMetrics, name: string) {
-    this.#shared = shared
+  constructor(sharedMetrics: SharedMetrics, name: string) {
+    this.#sharedMetrics = sharedMetrics
     this.#name = name
   }
 
   produced(records: number, bytes: number, codec: string): void {
-    const { cells, batches } = this.#shared
+    const { cells, batches } = this.#sharedMetrics
     cells.messagesProduced.value += records
     cells.bytesProduced.value += bytes
     cells.produceBatchRecords.observe(records)
     cells.produceBatchBytes.observe(bytes)
     batches[codec]?.add(1)
-    const { messagesIn, bytesIn } = this.#topic()
+    const { messagesIn, bytesIn } = this.#topicCells()
     messagesIn.value += records
     bytesIn.value += bytes
   }
 
   duplicated(): void {
-    this.#shared.cells.producerDuplicates.value++
+    this.#sharedMetrics.cells.producerDuplicates.value++
   }
 
   recompressed(): void {
-    this.#shared.cells.batchesRecompressed.value++
+    this.#sharedMetrics.cells.batchesRecompressed.value++
   }
 
   rejected(error: string, bytes: number): void {
-    const { cells, invalid } = this.#shared
+    const { cells, invalid } = this.#sharedMetrics
     const reason = (INVALID_BATCH_REASONS as Readonly<Record<string, string>>)[error]
     if (reason !== undefined) invalid[reason]?.add(1)
     if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER') cells.producerOutOfOrder.value++
     if (error === 'INVALID_PRODUCER_EPOCH') cells.producersFenced.value++
-    this.#topic().rejected(error, bytes)
+    this.#topicCells().rejected(error, bytes)
   }
 
   consumed(records: number, bytes: number, ageMs: number): void {
-    const { cells } = this.#shared
+    const { cells } = this.#sharedMetrics
     cells.messagesConsumed.value += records
     cells.bytesConsumed.value += bytes
     // The producer's clock may be ahead of the broker's.
     if (ageMs !== -1) cells.endToEndLatency.observe(Math.max(0, ageMs) / 1000)
-    const { messagesOut, bytesOut } = this.#topic()
+    const { messagesOut, bytesOut } = this.#topicCells()
     messagesOut.value += records
     bytesOut.value += bytes
   }
 
   committed(latencyMs: number): void {
-    this.#shared.cells.commitLatency.observe(latencyMs / 1000)
+    this.#sharedMetrics.cells.commitLatency.observe(latencyMs / 1000)
   }
 
   produceResponded(errorCode: number): void {
-    const topic = this.#topic()
+    const topic = this.#topicCells()
     topic.produceRequests.value++
     if (errorCode !== 0) topic.error('Produce', errorCode)
   }
 
   fetchResponded(errorCode: number): void {
-    const topic = this.#topic()
+    const topic = this.#topicCells()
     topic.fetchRequests.value++
     if (errorCode !== 0) topic.error('FetchConsumer', errorCode)
   }
 
   gone(): void {
-    this.#shared.series.end(this.#name)
+    this.#sharedMetrics.series.end(this.#name)
     this.#isDeleted = true
-    this.#own = this.#shared.series.other()
+    this.#cachedCells = this.#sharedMetrics.series.other()
   }
 
-  #topic(): TopicCells {
-    const { series, slots } = this.#shared
-    if (this.#own !== null && this.#generation === slots.generation) return this.#own
+  #topicCells(): TopicCells {
+    const { series, slots } = this.#sharedMetrics
+    if (this.#cachedCells !== null && this.#generation === slots.generation) return this.#cachedCells
     this.#generation = slots.generation
-    return (this.#own = this.#isDeleted ? series.other() : series.cellsOf(this.#name))
+    return (this.#cachedCells = this.#isDeleted ? series.other() : series.cellsOf(this.#name))
   }
 }
 
@@ -163,9 +165,10 @@ class TopicCells {
   }
 
   error(api: Api, code: number): void {
-    const known = this.#errors[api].get(code) ?? this.#cells.topicErrors.child(this.#label, api, errorByCode(code).name)
-    this.#errors[api].set(code, known)
-    known.value++
+    const counter =
+      this.#errors[api].get(code) ?? this.#cells.topicErrors.child(this.#label, api, errorByCode(code).name)
+    this.#errors[api].set(code, counter)
+    counter.value++
   }
 
   rejected(reason: string, bytes: number): void {
@@ -181,7 +184,7 @@ class TopicCells {
 class TopicSeries {
   readonly #cells: Cells
   readonly #slots: TopicSlots
-  #other: TopicCells | null = null
+  #overflowCells: TopicCells | null = null
 
   constructor(cells: Cells, slots: TopicSlots) {
     this.#cells = cells
@@ -196,7 +199,7 @@ class TopicSeries {
   }
 
   other(): TopicCells {
-    return (this.#other ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
+    return (this.#overflowCells ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
   }
 
   /** Removes the series of a deleted topic. */
@@ -208,7 +211,7 @@ class TopicSeries {
 
 /** Removes the topic's counters and adds their values to `__other__`. */
 export function mergeIntoOther(cells: Cells, topic: string): void {
-  for (const family of topicCounters(cells)) family.evict(topic, (rest, evicted) => rest.add(evicted.value))
+  for (const family of topicCounters(cells)) family.evict(topic, (overflow, evicted) => overflow.add(evicted.value))
 }
 
 function topicCounters(cells: Cells): readonly Family<Counter>[] {

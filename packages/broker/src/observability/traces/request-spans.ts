@@ -21,7 +21,7 @@ export interface SpanSpec {
 export interface RequestSubject {
   /** The request's first topic. Null if it has none, or the topic id is unknown. */
   readonly topic: string | null
-  /** −1 unless the request has exactly one partition. */
+  /** The partition index, or −1 unless the request has exactly one partition. */
   readonly partition: number
   /** The base offset of the produced batch, or the fetch offset; −1 if unknown. */
   readonly offset: number
@@ -76,8 +76,8 @@ export function spansOf({ apiName, track, subject, phases, error, errorType }: R
   return [root, ...children]
 }
 
-function attributesOf(apiName: string, track: TrackedRequest, subject: RequestSubject, errorType: string | null) {
-  const { clientId, session, correlationId, apiVersion, requestBytes, responseBytes } = track
+function attributesOf(apiName: string, request: TrackedRequest, subject: RequestSubject, errorType: string | null) {
+  const { clientId, session, correlationId, apiVersion, requestBytes, responseBytes } = request
   const { topic, partition, offset, messageCount, groupId } = subject
   const operation = OPERATIONS[apiName]
   const attributes: Record<string, string | number> = {
@@ -146,13 +146,23 @@ interface RequestShape {
 /** Extracts the topic, partition and group. Reads no record bytes, so it is safe after the buffer was released. */
 export function namesOf(request: object, topicNames: TopicNames): RequestSubject {
   const { groupId = null, topicData, topics } = request as RequestShape
-  const [first, second] = topicData ?? topics ?? []
-  if (first === undefined) return groupId === null ? NO_SUBJECT : { ...NO_SUBJECT, groupId }
-  const name = first.topic || first.name || first.topicName || topicNames(first.topicId ?? '') || null
-  const [part, other] = first.partitionData ?? first.partitions ?? []
-  const hasOnePartition = second === undefined && other === undefined && typeof part === 'object'
-  const partition = hasOnePartition ? (part.index ?? part.partition ?? part.partitionIndex ?? -1) : -1
-  return { ...NO_SUBJECT, topic: name, partition, offset: hasOnePartition ? (part.fetchOffset ?? -1) : -1, groupId }
+  const [firstTopic, secondTopic] = topicData ?? topics ?? []
+  if (firstTopic === undefined) return groupId === null ? NO_SUBJECT : { ...NO_SUBJECT, groupId }
+  const name =
+    firstTopic.topic || firstTopic.name || firstTopic.topicName || topicNames(firstTopic.topicId ?? '') || null
+  const [firstPartition, secondPartition] = firstTopic.partitionData ?? firstTopic.partitions ?? []
+  const hasOnePartition =
+    secondTopic === undefined && secondPartition === undefined && typeof firstPartition === 'object'
+  const partition = hasOnePartition
+    ? (firstPartition.index ?? firstPartition.partition ?? firstPartition.partitionIndex ?? -1)
+    : -1
+  return {
+    ...NO_SUBJECT,
+    topic: name,
+    partition,
+    offset: hasOnePartition ? (firstPartition.fetchOffset ?? -1) : -1,
+    groupId
+  }
 }
 
 /**
@@ -189,11 +199,12 @@ interface ResponseShape {
 export function withResponse(subject: RequestSubject, response: object): RequestSubject {
   if (subject.partition < 0) return subject
   const [topicResponse] = (response as ResponseShape).responses ?? []
-  const [produced] = topicResponse?.partitionResponses ?? []
-  if (produced !== undefined) return { ...subject, offset: produced.errorCode ? -1 : (produced.baseOffset ?? -1) }
-  const [fetched] = topicResponse?.partitions ?? []
-  if (fetched === undefined || fetched.records === undefined) return subject
+  const [produceResult] = topicResponse?.partitionResponses ?? []
+  if (produceResult !== undefined)
+    return { ...subject, offset: produceResult.errorCode ? -1 : (produceResult.baseOffset ?? -1) }
+  const [fetchResult] = topicResponse?.partitions ?? []
+  if (fetchResult === undefined || fetchResult.records === undefined) return subject
   // Records that are read from the file while the response is sent cannot be counted yet.
-  if (fetched.records !== null && !Buffer.isBuffer(fetched.records)) return subject
-  return { ...subject, messageCount: fetched.records === null ? 0 : countRecords(fetched.records) }
+  if (fetchResult.records !== null && !Buffer.isBuffer(fetchResult.records)) return subject
+  return { ...subject, messageCount: fetchResult.records === null ? 0 : countRecords(fetchResult.records) }
 }

@@ -32,8 +32,8 @@ export interface SpanExporterOptions {
   readonly probe: SpanProbe
 }
 
-const BATCH_MAX = 512
-const DELAY_MS = 1_000
+const EXPORT_BATCH_SPANS_MAX = 512
+const EXPORT_DELAY_MS = 1_000
 
 /** Only this function loads the OpenTelemetry SDK, so it costs nothing while tracing is disabled. */
 export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanSink> {
@@ -46,21 +46,21 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   const queue = new SpanQueue(probe)
   const exporter = await openCollector(options.endpoint, count => queue.send(count, clock))
   // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the broker's own attributes.
-  const fromEnvironment = resources.detectResources({ detectors: [resources.envDetector] })
+  const envResource = resources.detectResources({ detectors: [resources.envDetector] })
   const toLink = ({ traceId, spanId, isSampled }: TraceContext): Link => ({
     context: { traceId, spanId, traceFlags: isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE, isRemote: true }
   })
   const ids = new PresetIds()
   const provider = new sdk.TracerProvider({
-    resource: resources.resourceFromAttributes(options.resource).merge(fromEnvironment),
+    resource: resources.resourceFromAttributes(options.resource).merge(envResource),
     idGenerator: ids,
     sampler: new sdk.AlwaysOnSampler(),
     spanProcessors: [
       new sdk.BatchSpanProcessor({
         exporter,
         maxQueueSize: SPANS_WAITING_MAX,
-        maxExportBatchSize: BATCH_MAX,
-        scheduledDelayMillis: DELAY_MS
+        maxExportBatchSize: EXPORT_BATCH_SPANS_MAX,
+        scheduledDelayMillis: EXPORT_DELAY_MS
       })
     ]
   })
@@ -68,7 +68,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   return {
     emit(specs, { traceId, spanIds }) {
       if (!queue.tryReserve(specs.length)) return false
-      const zeroMs = clock.wallMs() - clock.monotonicMs()
+      const wallClockOffsetMs = clock.wallMs() - clock.monotonicMs()
       let parent = ROOT_CONTEXT
       for (const [i, { name, startMs, endMs, attributes, links, error }] of specs.entries()) {
         ids.next(traceId, spanIds[i] ?? '')
@@ -76,7 +76,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
           name,
           {
             kind: i === 0 ? SpanKind.SERVER : SpanKind.INTERNAL,
-            startTime: zeroMs + startMs,
+            startTime: wallClockOffsetMs + startMs,
             attributes: { ...attributes },
             links: links.map(toLink)
           },
@@ -84,15 +84,15 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
         )
         if (i === 0) parent = trace.setSpan(ROOT_CONTEXT, span)
         if (error !== null) span.setStatus({ code: SpanStatusCode.ERROR, message: error })
-        span.end(zeroMs + endMs)
+        span.end(wallClockOffsetMs + endMs)
       }
       return true
     },
     countSkipped: count => probe.leftOut(count),
     async close(graceMs) {
       // Export failures have already been reported to the probe, batch by batch.
-      const sent = provider.shutdown().catch(() => {})
-      await waitAtMost(clock, graceMs, sent)
+      const shutdown = provider.shutdown().catch(() => {})
+      await waitAtMost(clock, graceMs, shutdown)
       queue.close(graceMs)
     }
   }
@@ -137,7 +137,7 @@ const SPANS_WAITING_MAX = 8_192
 /** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
 class SpanQueue {
   readonly #probe: SpanProbe
-  #waiting = 0
+  #pendingCount = 0
   #isClosed = false
 
   constructor(probe: SpanProbe) {
@@ -145,49 +145,49 @@ class SpanQueue {
   }
 
   tryReserve(count: number): boolean {
-    if (this.#isClosed || this.#waiting + count > SPANS_WAITING_MAX) {
+    if (this.#isClosed || this.#pendingCount + count > SPANS_WAITING_MAX) {
       this.#probe.dropped(count)
       return false
     }
-    this.#setWaiting(this.#waiting + count)
+    this.#setPendingCount(this.#pendingCount + count)
     return true
   }
 
   /** Starts timing the export of a batch. Returns the callback for its result. */
   send(count: number, clock: Pick<Clock, 'monotonicMs'>): ExportCallback {
     const startedMs = clock.monotonicMs()
-    return (accepted, error) => {
-      this.#probe.exportEnded(clock.monotonicMs() - startedMs, accepted === count)
+    return (acceptedCount, error) => {
+      this.#probe.exportEnded(clock.monotonicMs() - startedMs, acceptedCount === count)
       if (this.#isClosed) return
-      this.#setWaiting(this.#waiting - count)
-      if (accepted > 0) this.#probe.exported(accepted)
-      if (accepted < count) this.#probe.failed(count - accepted, error)
+      this.#setPendingCount(this.#pendingCount - count)
+      if (acceptedCount > 0) this.#probe.exported(acceptedCount)
+      if (acceptedCount < count) this.#probe.failed(count - acceptedCount, error)
     }
   }
 
   close(graceMs: number): void {
     this.#isClosed = true
-    if (this.#waiting === 0) return
+    if (this.#pendingCount === 0) return
     this.#probe.failed(
-      this.#waiting,
+      this.#pendingCount,
       new Error(`the collector did not accept them within ${graceMs} ms of the shutdown`)
     )
-    this.#setWaiting(0)
+    this.#setPendingCount(0)
   }
 
-  #setWaiting(count: number): void {
-    this.#waiting = count
+  #setPendingCount(count: number): void {
+    this.#pendingCount = count
     this.#probe.waiting(count)
   }
 }
 
 /** The OTLP default path for traces. */
 const TRACES_PATH = '/v1/traces'
-const TIMEOUT_MS = 10_000
+const EXPORT_TIMEOUT_MS = 10_000
 const NOT_FOUND = 404
 
 /** Receives the result of one export: the number of accepted spans, and why the others were rejected. */
-export type ExportCallback = (accepted: number, error: Error | null) => void
+export type ExportCallback = (acceptedCount: number, error: Error | null) => void
 
 /**
  * The URLs to try, in order. As in every OpenTelemetry SDK, the endpoint is a base URL. Operators sometimes configure
@@ -202,8 +202,8 @@ export function addressesOf(endpoint: string): readonly string[] {
   return path === '' ? [base.href] : [base.href, url.href]
 }
 
-/** `begin` is called for each batch, and returns the callback for that batch's result. */
-async function openCollector(endpoint: string, begin: (count: number) => ExportCallback): Promise<SpanExporter> {
+/** Creates the OTLP exporter. `onExport` is called for each batch, and returns the callback for its result. */
+async function openCollector(endpoint: string, onExport: (count: number) => ExportCallback): Promise<SpanExporter> {
   const [{ OTLPExporterBase: Exporter }, http, { ProtobufTraceSerializer, TraceExporterMetricsHelper }] =
     await Promise.all([
       import('@opentelemetry/otlp-exporter-base'),
@@ -211,7 +211,7 @@ async function openCollector(endpoint: string, begin: (count: number) => ExportC
       import('@opentelemetry/otlp-transformer')
     ])
   // The exporter reports a partial success as a success, so the rejected spans are read from the response.
-  let rejected: { readonly count: number; readonly message: string } | null = null
+  let rejection: { readonly count: number; readonly message: string } | null = null
   const serializer: typeof ProtobufTraceSerializer = {
     serializeRequest: spans => ProtobufTraceSerializer.serializeRequest(spans),
     deserializeResponse(bytes) {
@@ -219,41 +219,46 @@ async function openCollector(endpoint: string, begin: (count: number) => ExportC
       const { rejectedSpans, errorMessage } = response.partialSuccess ?? {}
       // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- an int64 is a string in OTLP JSON
       const count = Number(rejectedSpans ?? 0)
-      rejected = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
+      rejection = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
       return response
     }
   }
   const exporterFor = (url: string): OTLPExporterBase<ReadableSpan[]> => {
     const headers = { 'Content-Type': 'application/x-protobuf' }
-    const options = http.convertLegacyHttpOptions({ url, timeoutMillis: TIMEOUT_MS }, 'TRACES', 'v1/traces', headers)
+    const options = http.convertLegacyHttpOptions(
+      { url, timeoutMillis: EXPORT_TIMEOUT_MS },
+      'TRACES',
+      'v1/traces',
+      headers
+    )
     const type = 'otlp_http_span_exporter'
     return new Exporter(
       http.createOtlpHttpExportDelegate(options, serializer, type, TraceExporterMetricsHelper, undefined)
     )
   }
   const exporters = addressesOf(endpoint).map(exporterFor)
-  let current = 0
+  let exporterIndex = 0
   return {
     export(spans, done) {
-      const sent = begin(spans.length)
+      const onResult = onExport(spans.length)
       const attempt = (index: number): void => {
         exporters[index]?.export(spans, result => {
           const failure: OTLPExporterError | undefined = result.error
           const isNotFound = failure?.code === NOT_FOUND
           if (isNotFound && index + 1 < exporters.length) {
-            current = index + 1
-            attempt(current)
+            exporterIndex = index + 1
+            attempt(exporterIndex)
             return
           }
-          const { count, message } = rejected ?? { count: 0, message: '' }
-          rejected = null
+          const { count, message } = rejection ?? { count: 0, message: '' }
+          rejection = null
           // oxlint-disable-next-line typescript/no-unsafe-enum-comparison -- the enum is in an optional dependency
-          if (result.code !== 0) sent(0, result.error ?? null)
-          else sent(spans.length - count, count === 0 ? null : new Error(message))
+          if (result.code !== 0) onResult(0, result.error ?? null)
+          else onResult(spans.length - count, count === 0 ? null : new Error(message))
           done(result)
         })
       }
-      attempt(current)
+      attempt(exporterIndex)
     },
     async forceFlush() {
       await Promise.all(exporters.map(exporter => exporter.forceFlush()))

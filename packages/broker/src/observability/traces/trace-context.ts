@@ -3,9 +3,9 @@ import { CODEC_BITS, RECORDS_START, readAttributes } from '@streambus/protocol/r
 
 /** The content of a traceparent header (W3C Trace Context). Ids are lower-case hexadecimal. */
 export interface TraceContext {
-  /** 32 digits, not all zero. */
+  /** The trace id: 32 hexadecimal digits, not all zero. */
   readonly traceId: string
-  /** 16 digits, not all zero. */
+  /** The span id: 16 hexadecimal digits, not all zero. */
   readonly spanId: string
   readonly isSampled: boolean
 }
@@ -13,21 +13,21 @@ export interface TraceContext {
 /** The length of a version 00 header. */
 const TRACEPARENT_BYTES = 55
 
-const FORM = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/
-const UNKNOWN_VERSION = 'ff'
+const TRACEPARENT_PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/
+const INVALID_VERSION = 'ff'
 
 /** Null for an invalid header. The additional fields of later versions are ignored. */
 export function parseTraceparent(text: string): TraceContext | null {
-  const match = FORM.exec(text)
+  const match = TRACEPARENT_PATTERN.exec(text)
   if (match === null) return null
   const [, version, traceId = '', spanId = '', flags = ''] = match
-  if (version === UNKNOWN_VERSION || (version === '00' && text.length !== TRACEPARENT_BYTES)) return null
+  if (version === INVALID_VERSION || (version === '00' && text.length !== TRACEPARENT_BYTES)) return null
   if (/^0+$/.test(traceId) || /^0+$/.test(spanId)) return null
   return { traceId, spanId, isSampled: (Number.parseInt(flags, 16) & 1) === 1 }
 }
 
 /** The encoded start of a traceparent record header: key length, key and value length. Lengths are zigzag varints. */
-const HEADER = Buffer.concat([
+const HEADER_PREFIX = Buffer.concat([
   Buffer.from([11 << 1]),
   Buffer.from('traceparent'),
   Buffer.from([TRACEPARENT_BYTES << 1])
@@ -41,9 +41,9 @@ const SEARCHED_BYTES = 4096
  */
 export function producerContext(batch: Buffer): TraceContext | null {
   if (batch.length <= RECORDS_START || (readAttributes(batch, 0) & CODEC_BITS) !== 0) return null
-  const searched = batch.subarray(RECORDS_START, RECORDS_START + SEARCHED_BYTES)
-  const at = searched.indexOf(HEADER)
-  if (at === -1) return null
-  const start = at + HEADER.length
-  return parseTraceparent(searched.toString('latin1', start, start + TRACEPARENT_BYTES))
+  const searchWindow = batch.subarray(RECORDS_START, RECORDS_START + SEARCHED_BYTES)
+  const headerPosition = searchWindow.indexOf(HEADER_PREFIX)
+  if (headerPosition === -1) return null
+  const start = headerPosition + HEADER_PREFIX.length
+  return parseTraceparent(searchWindow.toString('latin1', start, start + TRACEPARENT_BYTES))
 }

@@ -22,8 +22,10 @@ const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
 export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
   const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
   // The series start at zero, so that Prometheus sees the first event as an increase.
-  const [exported, dropped, failed, leftOut] = RESULTS.map(result => metrics.cells.otelSpans.child(result))
-  const exports = bindExports(metrics)
+  const [exportedSpans, droppedSpans, failedSpans, skippedSpans] = RESULTS.map(result =>
+    metrics.cells.otelSpans.child(result)
+  )
+  const exportProbe = bindExports(metrics)
   if (endpoint === '') return null
   // The URL's path is not logged, because some collectors use it as a secret.
   const collector = new URL(endpoint).origin
@@ -40,12 +42,12 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
     },
     clock,
     probe: {
-      exported: count => exported?.add(count),
-      dropped: count => dropped?.add(count),
-      leftOut: count => leftOut?.add(count),
-      ...exports,
+      exported: count => exportedSpans?.add(count),
+      dropped: count => droppedSpans?.add(count),
+      leftOut: count => skippedSpans?.add(count),
+      ...exportProbe,
       failed(count, error) {
-        failed?.add(count)
+        failedSpans?.add(count)
         // Only the message is logged: the error object holds the collector's whole response.
         const reason = clientText(error?.message ?? 'unknown', REASON_LENGTH_MAX)
         const fields = { event: 'spans_not_exported', collector, count, reason, status: statusOf(error) }
@@ -104,7 +106,7 @@ export function tracingFailure(error: unknown): unknown {
 export class RatioSampler {
   #credit = 0
 
-  /** `ratio` is between 0 and 1. */
+  /** Whether to sample the next request. `ratio` is between 0 and 1. */
   admits(ratio: number): boolean {
     this.#credit += ratio
     if (this.#credit < 1) return false
@@ -113,22 +115,22 @@ export class RatioSampler {
   }
 }
 
-/** Enough to diagnose slow requests. At about six spans per trace, a typical collector keeps up. */
+/** The trace rate limit. It suffices to diagnose slow requests, and a collector keeps up at six spans per trace. */
 const TRACES_PER_SECOND = 100
 
 /** Admits the first traces of each second, so that a burst of slow requests cannot overflow the export queue. */
 export class TraceRateLimit {
-  #secondMs = Number.NEGATIVE_INFINITY
-  #left = 0
+  #windowStartMs = Number.NEGATIVE_INFINITY
+  #remainingTraces = 0
 
-  /** `nowMs` is monotonic. */
+  /** Whether another trace is within the rate limit. `nowMs` is the monotonic time. */
   admits(nowMs: number): boolean {
-    if (nowMs - this.#secondMs >= 1000) {
-      this.#secondMs = nowMs
-      this.#left = TRACES_PER_SECOND
+    if (nowMs - this.#windowStartMs >= 1000) {
+      this.#windowStartMs = nowMs
+      this.#remainingTraces = TRACES_PER_SECOND
     }
-    if (this.#left === 0) return false
-    this.#left--
+    if (this.#remainingTraces === 0) return false
+    this.#remainingTraces--
     return true
   }
 }

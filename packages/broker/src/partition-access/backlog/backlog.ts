@@ -1,11 +1,11 @@
-// What a partition's leader reports about the records after a committed offset.
+// The types that describe a backlog: the records of a partition after a group's committed offset.
 export interface PartitionId {
   readonly topic: string
   readonly partition: number
 }
 
 export interface BacklogQuery extends PartitionId {
-  /** The leader caches the oldest unread record for each group. */
+  /** The group id, under which the leader caches the oldest unread record. */
   readonly group: string
   readonly committedOffset: number
   /** Aborted records count too, as they do for a read_uncommitted share group. Not sent to other brokers. */
@@ -21,22 +21,22 @@ export interface MeasureOptions {
 
 export interface Backlog {
   readonly logStartOffset: number
-  /** The log start about a day ago. Records below it are no recent loss. */
+  /** The log start offset about a day ago. Unread records below this offset do not count as recently lost. */
   readonly dayAgoStartOffset: number
   /** The high watermark. */
   readonly endOffset: number
   /** The lowest high watermark of the last ten minutes. */
   readonly recentEndOffset: number
-  /** Unread records, without markers, aborted records and compaction gaps. Never too low. */
+  /** The number of unread records, excluding markers, aborted records and compaction gaps. May be an overestimate. */
   readonly records: number
   readonly hasTransactions: boolean
-  /** Everything is read up to an open transaction. */
+  /** The group has read all records before an open transaction. */
   readonly isHeldBack: boolean
   /** Age of the oldest unread record; null: unknown. */
   readonly lagSeconds: number | null
-  /** Time until retention may delete that record; Infinity: never; null: unknown. */
+  /** The time until retention may delete the oldest unread record. Infinity if never, null if unknown. */
   readonly headroomSeconds: number | null
-  /** The budget was used up before this backlog was complete, or remote data that it needs is not loaded. */
+  /** True if the time budget expired during this measurement, or the required remote data is not cached. */
   readonly isEstimate: boolean
 }
 
@@ -48,7 +48,7 @@ export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAg
   readonly lastDeletion: { readonly previousStartOffset: number; readonly agoMs: number } | null
 }
 
-/** The span of `recentEndOffset`, and of the growth rate behind the headroom. */
+/** The time window for `recentEndOffset`, and for the growth rate that `headroomSeconds` is based on. */
 export const RECENT_MS = 600_000
 
 export interface PartitionOffsets {

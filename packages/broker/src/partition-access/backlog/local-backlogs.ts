@@ -21,12 +21,12 @@ import { RemoteAges } from './remote-ages.ts'
 import { type HeadroomInput, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
 import { UnreadAges, type UnreadQuery } from './unread-ages.ts'
 
-/** Work per event-loop turn. A log read that has started finishes in its turn. */
+/** The length of a time slice on the event loop. A log read that has started is not interrupted. */
 const SLICE_MS = 5
-/** Limit for counting one backlog. In a long backlog of transactions, the next measurement continues the count. */
-const COUNT_MS = 200
+/** The time limit for counting one backlog's records. The next measurement resumes an unfinished count. */
+const COUNT_BUDGET_MS = 200
 /** The maximum number of (group, partition) pairs whose oldest unread record is cached. */
-const CACHED_MAX = 100_000
+const CACHE_ENTRIES_MAX = 100_000
 /** A cached record is dropped when no coordinator has needed it for one to two such periods. */
 const CACHE_PERIOD_MS = 300_000
 
@@ -39,7 +39,7 @@ export interface LocalBacklogsOptions {
   readonly retentionNowMs: () => number
 }
 
-interface Budget {
+interface TimeBudget {
   leftMs: number
 }
 
@@ -56,7 +56,7 @@ interface Search extends UnreadQuery<Unread> {
 
 export class LocalBacklogs {
   readonly #options: LocalBacklogsOptions
-  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHED_MAX })
+  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHE_ENTRIES_MAX })
   readonly #remoteAges = new RemoteAges()
   readonly #histories = new WeakMap<Replica, History>()
   #cacheSweptMs: number
@@ -68,7 +68,7 @@ export class LocalBacklogs {
     this.#cacheSweptMs = options.clock.monotonicMs()
   }
 
-  /** Time-sliced. Null for a partition that this broker does not lead. */
+  /** Measures the backlogs in time slices. An entry is null if this broker does not lead the partition. */
   measure(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<(Backlog | null)[]> {
     return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
   }
@@ -117,7 +117,7 @@ export class LocalBacklogs {
       if (this.#isStopped) return
       if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
         const { ends, starts } = this.#historyOf(replica)
-        ends.add(clock.wallMs(), endsOf(replica))
+        ends.add(clock.wallMs(), endOffsetsOf(replica))
         starts.add(clock.wallMs(), replica.clientLogStart)
       }
       yield
@@ -141,27 +141,27 @@ export class LocalBacklogs {
     return backlogs
   }
 
-  /** Each step reads the log at most once. */
-  *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
+  /** Measures one backlog. Each generator step reads the log at most once. */
+  *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: TimeBudget): Generator<void, Backlog> {
     const { group, committedOffset, withAborted = false } = query
     const range = { logStartOffset: replica.clientLogStart, endOffset: replica.highWatermark }
     const { logStartOffset, endOffset } = range
-    const offsets = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
+    const offsetLag = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
     const nowMs = this.#options.clock.wallMs()
     const { ends, starts } = this.#historyOf(replica)
     const search = { group, partition: replica, committedOffset, withAborted, nowMs, times: ends }
-    const remote = offsets === 0 ? null : remoteRange(replica, committedOffset)
-    const remoteOffsets = remote === null ? 0 : remote.endOffset - remote.startOffset
+    const remote = offsetLag === 0 ? null : remoteRange(replica, committedOffset)
+    const remoteOffsetLag = remote === null ? 0 : remote.endOffset - remote.startOffset
     const remoteAge = remote !== null && withAges ? this.#remoteAges.ageOf(search, remote) : null
     const remoteCount = remote === null ? NO_RECORDS : replica.tier.countRecords(remote, withAborted)
-    const searchesLog = offsets > 0 && withAges && remoteAge === null
-    const knownSeconds = offsets === 0 ? 0 : (remoteAge?.seconds ?? null)
+    const searchesLog = offsetLag > 0 && withAges && remoteAge === null
+    const knownSeconds = offsetLag === 0 ? 0 : (remoteAge?.seconds ?? null)
     const lagSeconds = searchesLog ? yield* this.#ageSeconds(search, budget) : knownSeconds
-    const next = offsets === 0 ? 'nothing' : searchesLog ? this.#whatFollows(search, range) : 'records'
+    const backlogKind = offsetLag === 0 ? 'nothing' : searchesLog ? this.#classifyBacklog(search, range) : 'records'
     const records =
-      next === 'nothing'
+      backlogKind === 'nothing'
         ? 0
-        : remoteCount.records + (yield* this.#countRecords(search, range, offsets - remoteOffsets, budget))
+        : remoteCount.records + (yield* this.#countRecords(search, range, offsetLag - remoteOffsetLag, budget))
     const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
     return {
       logStartOffset,
@@ -169,16 +169,16 @@ export class LocalBacklogs {
       dayAgoStartOffset: starts.dayAgoOffset,
       recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
       records,
-      hasTransactions: replica.hasTransactions || remoteCount.records < remoteOffsets,
-      isHeldBack: next === 'open-transaction',
+      hasTransactions: replica.hasTransactions || remoteCount.records < remoteOffsetLag,
+      isHeldBack: backlogKind === 'open-transaction',
       lagSeconds,
       headroomSeconds: withAges ? this.#headroom(replica, unreadOffset, ends) : null,
       isEstimate: budget.leftMs <= 0 || !remoteCount.isExact || remoteAge?.isEstimate === true
     }
   }
 
-  /** `nothing`: only markers, aborted or deleted records follow the committed offset. */
-  #whatFollows(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
+  /** Returns `nothing` if only markers, aborted records or deleted records follow the committed offset. */
+  #classifyBacklog(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
     const unread = this.#ages.foundFor(search)
     const { clientLogStart, highWatermark, lastStableOffset } = search.partition
     // Records that were deleted meanwhile are still inside the measured range.
@@ -190,21 +190,21 @@ export class LocalBacklogs {
     return isOpen && record !== null ? 'open-transaction' : 'records'
   }
 
-  /** Subtracts the markers, aborted records and compaction gaps found so far from the last `offsets` offsets. */
-  *#countRecords(search: Search, range: Range, offsets: number, budget: Budget): Generator<void, number> {
+  /** Returns `offsetLag` minus the transaction markers, aborted records and compaction gaps found so far. */
+  *#countRecords(search: Search, range: Range, offsetLag: number, budget: TimeBudget): Generator<void, number> {
     const { partition: replica, withAborted } = search
-    if (!replica.hasTransactions && !replica.settings.isCompacted) return offsets
+    if (!replica.hasTransactions && !replica.settings.isCompacted) return offsetLag
     const { clock } = this.#options
     const { logStartOffset } = replica.log
-    // Local retention may have passed the first of the offsets since the range was taken.
-    if (replica.remote !== null && range.endOffset - offsets < logStartOffset) return offsets
-    let records = offsets
-    for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {
+    // Local retention may have deleted the start of the range since its offsets were read.
+    if (replica.remote !== null && range.endOffset - offsetLag < logStartOffset) return offsetLag
+    let records = offsetLag
+    for (let remainingMs = Math.min(COUNT_BUDGET_MS, budget.leftMs); remainingMs > 0; ) {
       const startedMs = clock.monotonicMs()
-      const count = replica.countRecords(range.endOffset - offsets, range.endOffset, withAborted)
+      const count = replica.countRecords(range.endOffset - offsetLag, range.endOffset, withAborted)
       const tookMs = clock.monotonicMs() - startedMs
       budget.leftMs -= tookMs
-      leftMs -= tookMs
+      remainingMs -= tookMs
       if (count === null) return records
       records = count.records
       if (count.isDone) return records
@@ -214,17 +214,17 @@ export class LocalBacklogs {
     return records
   }
 
-  /** A long search continues in the next step for as long as it makes progress. */
-  *#ageSeconds(search: Search, budget: Budget): Generator<void, number | null> {
+  /** Finds the age of the oldest unread record. A long search takes several steps, as long as it makes progress. */
+  *#ageSeconds(search: Search, budget: TimeBudget): Generator<void, number | null> {
     const { clock } = this.#options
-    let reached = -1
+    let previousOffset = -1
     while (budget.leftMs > 0) {
       const startedMs = clock.monotonicMs()
       const seconds = this.#ages.secondsOf(search)
       budget.leftMs -= clock.monotonicMs() - startedMs
-      const searchedTo = this.#ages.searchedTo(search) ?? -1
-      if (seconds !== null || searchedTo <= reached) return seconds
-      reached = searchedTo
+      const resumeOffset = this.#ages.searchedTo(search) ?? -1
+      if (seconds !== null || resumeOffset <= previousOffset) return seconds
+      previousOffset = resumeOffset
       yield
     }
     return this.#ages.estimateOf(search)
@@ -258,13 +258,13 @@ export class LocalBacklogs {
     if (history !== undefined) return history
     const nowMs = this.#options.clock.wallMs()
     history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.clientLogStart) }
-    history.ends.add(nowMs, endsOf(replica))
+    history.ends.add(nowMs, endOffsetsOf(replica))
     this.#histories.set(replica, history)
     return history
   }
 }
 
-/** Null if the condition stops holding between two steps. */
+/** Runs `steps` and returns their result, or null if `condition` becomes false between two steps. */
 function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Generator<void, T | null> {
   do {
     const { done, value } = steps.next()
@@ -274,6 +274,6 @@ function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Gen
   return null
 }
 
-function endsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {
+function endOffsetsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {
   return { logEndOffset: log.logEndOffset, highWatermark }
 }

@@ -1,5 +1,5 @@
 // Samples a partition's end and start offsets, to estimate when records were appended and deleted.
-const FIELDS = 3
+const FIELDS_PER_SAMPLE = 3
 
 export interface EndOffsets {
   readonly logEndOffset: number
@@ -14,14 +14,14 @@ export interface EndOffsets {
 export class EndOffsetHistory {
   /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
   readonly #samples: Float64Array
-  readonly #max: number
+  readonly #samplesMax: number
   #count = 0
 
-  /** `samplesMax`: at least 4; 24 bytes each. */
+  /** `samplesMax` must be at least 4. Each sample takes 24 bytes. */
   constructor(samplesMax = 16) {
     if (samplesMax < 4) throw new RangeError(`samplesMax must be at least 4, got ${samplesMax}`)
-    this.#max = samplesMax
-    this.#samples = new Float64Array(samplesMax * FIELDS)
+    this.#samplesMax = samplesMax
+    this.#samples = new Float64Array(samplesMax * FIELDS_PER_SAMPLE)
   }
 
   get count(): number {
@@ -30,69 +30,73 @@ export class EndOffsetHistory {
 
   /** Call periodically with the wall time. Drops the samples that a backward clock step or a truncation invalidates. */
   add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
-    while (this.#count > 0 && this.#contradicts(timeMs, logEndOffset, highWatermark)) this.#count--
+    while (this.#count > 0 && this.#precedesLastSample(timeMs, logEndOffset, highWatermark)) this.#count--
     if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
-    else if (this.#count === this.#max) this.#thin()
-    this.#samples.set([timeMs, logEndOffset, highWatermark], this.#count * FIELDS)
+    else if (this.#count === this.#samplesMax) this.#downsample()
+    this.#samples.set([timeMs, logEndOffset, highWatermark], this.#count * FIELDS_PER_SAMPLE)
     this.#count++
   }
 
   /** A lower bound on the append time of the record at `offset`; −Infinity if unknown. */
   appendedAfterMs(offset: number): number {
-    for (let i = this.#count - 1; i >= 0; i--) if (this.#at(i, 1) <= offset) return this.#at(i, 0)
+    for (let i = this.#count - 1; i >= 0; i--) if (this.#field(i, 1) <= offset) return this.#field(i, 0)
     return Number.NEGATIVE_INFINITY
   }
 
   /** An upper bound on the append time of the record at `offset`; Infinity if unknown. */
   appendedBeforeMs(offset: number): number {
-    for (let i = 0; i < this.#count; i++) if (this.#at(i, 1) > offset) return this.#at(i, 0)
+    for (let i = 0; i < this.#count; i++) if (this.#field(i, 1) > offset) return this.#field(i, 0)
     return Number.POSITIVE_INFINITY
   }
 
   /** The high watermarks seen at or after `timeMs`, oldest first. */
   watermarksSince(timeMs: number): number[] {
-    const found: number[] = []
-    for (let i = 0; i < this.#count; i++) if (this.#at(i, 0) >= timeMs) found.push(this.#at(i, 2))
-    return found
+    const watermarks: number[] = []
+    for (let i = 0; i < this.#count; i++) if (this.#field(i, 0) >= timeMs) watermarks.push(this.#field(i, 2))
+    return watermarks
   }
 
-  /** Growth from the last sample at or before `timeMs` (or the first one) to the newest; 0 with less than two. */
+  /** The append rate since the last sample at or before `timeMs`, or the oldest sample. 0 without two samples. */
   recordsPerSecondSince(timeMs: number): number {
     if (this.#count < 2) return 0
     const last = this.#count - 1
     let first = 0
-    while (first + 1 < last && this.#at(first + 1, 0) <= timeMs) first++
-    const seconds = (this.#at(last, 0) - this.#at(first, 0)) / 1000
-    return seconds > 0 ? (this.#at(last, 1) - this.#at(first, 1)) / seconds : 0
+    while (first + 1 < last && this.#field(first + 1, 0) <= timeMs) first++
+    const seconds = (this.#field(last, 0) - this.#field(first, 0)) / 1000
+    return seconds > 0 ? (this.#field(last, 1) - this.#field(first, 1)) / seconds : 0
   }
 
-  #at(index: number, field: number): number {
-    return this.#samples[index * FIELDS + field] as number
+  #field(index: number, field: number): number {
+    return this.#samples[index * FIELDS_PER_SAMPLE + field] as number
   }
 
-  #contradicts(timeMs: number, logEndOffset: number, highWatermark: number): boolean {
+  #precedesLastSample(timeMs: number, logEndOffset: number, highWatermark: number): boolean {
     const last = this.#count - 1
-    return this.#at(last, 0) > timeMs || this.#at(last, 1) > logEndOffset || this.#at(last, 2) > highWatermark
+    return this.#field(last, 0) > timeMs || this.#field(last, 1) > logEndOffset || this.#field(last, 2) > highWatermark
   }
 
   /** Whether the last two samples have these offsets, in which case the new sample replaces the last one. */
   #isIdle(logEndOffset: number, highWatermark: number): boolean {
     for (let i = this.#count - 1; i >= this.#count - 2; i--) {
-      if (i < 0 || this.#at(i, 1) !== logEndOffset || this.#at(i, 2) !== highWatermark) return false
+      if (i < 0 || this.#field(i, 1) !== logEndOffset || this.#field(i, 2) !== highWatermark) return false
     }
     return true
   }
 
   /** Drops every second sample of the older half, but never the first sample. */
-  #thin(): void {
-    const half = this.#max >> 1
-    let to = 0
-    for (let from = 0; from < this.#count; from++) {
-      if (from < half && from % 2 === 1) continue
-      this.#samples.copyWithin(to * FIELDS, from * FIELDS, (from + 1) * FIELDS)
-      to++
+  #downsample(): void {
+    const half = this.#samplesMax >> 1
+    let writeIndex = 0
+    for (let readIndex = 0; readIndex < this.#count; readIndex++) {
+      if (readIndex < half && readIndex % 2 === 1) continue
+      this.#samples.copyWithin(
+        writeIndex * FIELDS_PER_SAMPLE,
+        readIndex * FIELDS_PER_SAMPLE,
+        (readIndex + 1) * FIELDS_PER_SAMPLE
+      )
+      writeIndex++
     }
-    this.#count = to
+    this.#count = writeIndex
   }
 }
 
@@ -114,10 +118,10 @@ export class StartOffsetHistory {
 
   /** Call periodically with the wall time. A backward clock step restarts the day. */
   add(timeMs: number, logStartOffset: number): void {
-    const [first, ...later] = this.#samples
-    const last = later.at(-1) ?? first
+    const [first, ...laterSamples] = this.#samples
+    const last = laterSamples.at(-1) ?? first
     if (timeMs < last.timeMs) this.#samples = [{ timeMs, logStartOffset: first.logStartOffset }]
-    else if (timeMs - last.timeMs >= HOUR_MS) this.#samples = [first, ...later, { timeMs, logStartOffset }]
+    else if (timeMs - last.timeMs >= HOUR_MS) this.#samples = [first, ...laterSamples, { timeMs, logStartOffset }]
     const [, second, ...rest] = this.#samples
     if (second !== undefined && timeMs - second.timeMs >= DAY_MS) this.#samples = [second, ...rest]
   }

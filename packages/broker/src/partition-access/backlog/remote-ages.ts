@@ -23,20 +23,23 @@ interface Search {
   result: { readonly timestamp: number } | { readonly endOffset: number } | 'loading' | null
 }
 
-/** Downloads one chunk for a group whose offset is unchanged. For an advancing group, it estimates from the index. */
+/**
+ * Finds record ages in remote segments. If a group's offset is unchanged, one chunk of the segment is downloaded. If
+ * the group is advancing, the age is estimated from the segment index.
+ */
 export class RemoteAges {
-  #current = new WeakMap<Replica, Map<string, Search>>()
-  #previous = this.#current
+  #currentSearches = new WeakMap<Replica, Map<string, Search>>()
+  #previousSearches = this.#currentSearches
 
-  /** Null: the range has nothing that a consumer would receive. */
+  /** The age of the first record in `range`, or null if it has no record that a consumer would receive. */
   ageOf(query: Query, range: RemoteRange): RemoteAge | null {
     const { group, partition: replica, nowMs } = query
     const { startOffset } = range
-    const searches = this.#current.get(replica) ?? new Map<string, Search>()
-    const last = searches.get(group) ?? this.#previous.get(replica)?.get(group)
-    const search = last?.startOffset === startOffset ? last : { startOffset, result: null }
-    this.#current.set(replica, searches.set(group, search))
-    if (last === undefined || last === search) startSearch(search, query, range)
+    const searches = this.#currentSearches.get(replica) ?? new Map<string, Search>()
+    const lastSearch = searches.get(group) ?? this.#previousSearches.get(replica)?.get(group)
+    const search = lastSearch?.startOffset === startOffset ? lastSearch : { startOffset, result: null }
+    this.#currentSearches.set(replica, searches.set(group, search))
+    if (lastSearch === undefined || lastSearch === search) startSearch(search, query, range)
     const secondsSince = (timestamp: number): number | null =>
       timestamp < 0 ? null : ageMsOf(timestamp, { nowMs, beforeMs: nowMs }) / 1000
     const { result } = search
@@ -52,8 +55,8 @@ export class RemoteAges {
 
   /** Forgets the groups that were not measured since the previous call. */
   endRound(): void {
-    this.#previous = this.#current
-    this.#current = new WeakMap()
+    this.#previousSearches = this.#currentSearches
+    this.#currentSearches = new WeakMap()
   }
 }
 

@@ -40,17 +40,17 @@ export function retentionHeadroomSeconds(input: HeadroomInput): number {
     const isBelowStart = segment.endOffset <= logStartOffset
     const isActive = i === segments.length - 1
     if (!isBelowStart)
-      dueMs = Math.max(dueMs, isActive ? activeDueMs(segment, input) : dueAt(segment, input, newerBytes))
+      dueMs = Math.max(dueMs, isActive ? activeDueMs(segment, input) : segmentDueMs(segment, input, newerBytes))
   }
   return (dueMs - nowMs) / 1000
 }
 
-function dueAt(segment: RetainedSegment, input: HeadroomInput, newerBytes: number): number {
+function segmentDueMs(segment: RetainedSegment, input: HeadroomInput, newerBytes: number): number {
   const { retentionMs, retentionBytes } = input.config
-  const byTime = retentionMs < 0 ? Number.POSITIVE_INFINITY : newestMs(segment) + retentionMs
-  const missing = Math.max(0, retentionBytes - newerBytes)
-  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : writtenAt(missing, input)
-  return Math.min(byTime, bySize)
+  const dueByTimeMs = retentionMs < 0 ? Number.POSITIVE_INFINITY : newestMs(segment) + retentionMs
+  const bytesUntilLimit = Math.max(0, retentionBytes - newerBytes)
+  const dueBySizeMs = retentionBytes < 0 ? Number.POSITIVE_INFINITY : timeWhenWritten(bytesUntilLimit, input)
+  return Math.min(dueByTimeMs, dueBySizeMs)
 }
 
 /** While there are writes, the active segment's newest record will date from the time at which it rolls. */
@@ -58,35 +58,39 @@ function activeDueMs(segment: RetainedSegment, input: HeadroomInput): number {
   const { config, nowMs, bytesPerSecond } = input
   const { retentionMs, retentionBytes, segmentMs, segmentBytes } = config
   if (retentionBytes === 0) return nowMs
-  const fullMs = writtenAt(Math.max(0, segmentBytes - segment.sizeBytes), input)
+  const fullMs = timeWhenWritten(Math.max(0, segmentBytes - segment.sizeBytes), input)
   const rollMs = Math.max(nowMs, Math.min(segment.createdMs + segmentMs, fullMs))
-  const newest = bytesPerSecond > 0 ? Math.max(rollMs, newestMs(segment)) : newestMs(segment)
-  const byTime = retentionMs < 0 ? Number.POSITIVE_INFINITY : newest + retentionMs
-  const bySize = retentionBytes < 0 ? Number.POSITIVE_INFINITY : rollMs + writtenAt(retentionBytes, input) - nowMs
-  return Math.min(byTime, bySize)
+  const lastRecordMs = bytesPerSecond > 0 ? Math.max(rollMs, newestMs(segment)) : newestMs(segment)
+  const dueByTimeMs = retentionMs < 0 ? Number.POSITIVE_INFINITY : lastRecordMs + retentionMs
+  const dueBySizeMs =
+    retentionBytes < 0 ? Number.POSITIVE_INFINITY : rollMs + timeWhenWritten(retentionBytes, input) - nowMs
+  return Math.min(dueByTimeMs, dueBySizeMs)
 }
 
 function newestMs({ maxTimestampMs, writtenMs }: RetainedSegment): number {
   return maxTimestampMs >= 0 ? maxTimestampMs : writtenMs
 }
 
-function writtenAt(bytes: number, { bytesPerSecond, nowMs }: HeadroomInput): number {
+function timeWhenWritten(bytes: number, { bytesPerSecond, nowMs }: HeadroomInput): number {
   if (bytes === 0) return nowMs
   return bytesPerSecond > 0 ? nowMs + (bytes / bytesPerSecond) * 1000 : Number.POSITIVE_INFINITY
 }
 
-const converted = new WeakMap<RemoteLog, readonly RetainedSegment[]>()
+const remoteSegmentCache = new WeakMap<RemoteLog, readonly RetainedSegment[]>()
 
-/** The segments of both tiers. One that is partly local counts twice, which can only lower the headroom. */
-export function withRemoteSegments(replica: Replica, local: readonly RetainedSegment[]): readonly RetainedSegment[] {
+/** The remote and local segments. A segment that is partly local counts twice, which can only lower the estimate. */
+export function withRemoteSegments(
+  replica: Replica,
+  localSegments: readonly RetainedSegment[]
+): readonly RetainedSegment[] {
   const { remote } = replica
   const range = remoteRange(replica)
-  if (remote === null || range === null) return local
+  if (remote === null || range === null) return localSegments
   const segments =
-    converted.get(remote) ??
+    remoteSegmentCache.get(remote) ??
     remote.segments.map(({ baseOffset, endOffset, sizeBytes, maxTimestampMs }) => {
       return { baseOffset, endOffset, sizeBytes, maxTimestampMs, createdMs: maxTimestampMs, writtenMs: maxTimestampMs }
     })
-  converted.set(remote, segments)
-  return segments.slice(0, segmentIndexAt(remote.segments, range.endOffset - 1) + 1).concat(local)
+  remoteSegmentCache.set(remote, segments)
+  return segments.slice(0, segmentIndexAt(remote.segments, range.endOffset - 1) + 1).concat(localSegments)
 }

@@ -27,7 +27,7 @@ export interface UnreadQuery<Found extends FoundUnread = FoundUnread> {
   readonly times: AppendTimes
 }
 
-interface Entry<Found> {
+interface CacheEntry<Found> {
   unread: Found
   beforeMs: number
   round: number
@@ -47,8 +47,8 @@ export interface UnreadAgesOptions {
  */
 export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   readonly #options: UnreadAgesOptions
-  readonly #groups = new Map<string, Map<ReadPartition<Found>, Entry<Found>>>()
-  #count = 0
+  readonly #groups = new Map<string, Map<ReadPartition<Found>, CacheEntry<Found>>>()
+  #entryCount = 0
   #round = 0
 
   constructor(options: UnreadAgesOptions) {
@@ -56,7 +56,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   }
 
   get entryCount(): number {
-    return this.#count
+    return this.#entryCount
   }
 
   get groupCount(): number {
@@ -70,11 +70,11 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     const entry = this.#groups.get(group)?.get(partition) ?? null
     const unread = partition.findUnread(committedOffset, entry?.unread ?? null, query.withAborted)
     if (unread === null) return null
-    const current = entry !== null && entry.unread === unread ? entry : this.#newEntry(query, unread, entry)
-    current.round = this.#round
+    const currentEntry = entry !== null && entry.unread === unread ? entry : this.#newEntry(query, unread, entry)
+    currentEntry.round = this.#round
     const { record } = unread
     if (record === null) return unread.nextOffset >= unread.untilOffset ? 0 : null
-    return ageMsOf(record.timestamp, { nowMs, beforeMs: current.beforeMs }) / 1000
+    return ageMsOf(record.timestamp, { nowMs, beforeMs: currentEntry.beforeMs }) / 1000
   }
 
   /** The group's cached search result; null if it does not cover the committed offset. */
@@ -87,8 +87,8 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   /** The offset at which an unfinished search will resume; null if no search is unfinished. */
   searchedTo({ group, partition }: Pick<UnreadQuery<Found>, 'group' | 'partition'>): number | null {
     const unread = this.#groups.get(group)?.get(partition)?.unread
-    const isOver = unread === undefined || unread.record !== null || unread.nextOffset >= unread.untilOffset
-    return isOver ? null : unread.nextOffset
+    const isFinished = unread === undefined || unread.record !== null || unread.nextOffset >= unread.untilOffset
+    return isFinished ? null : unread.nextOffset
   }
 
   /**
@@ -113,30 +113,30 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
       for (const [partition, entry] of partitions) {
         if (entry.round === this.#round) continue
         partitions.delete(partition)
-        this.#count--
+        this.#entryCount--
       }
       if (partitions.size === 0) this.#groups.delete(group)
     }
     this.#round++
   }
 
-  #newEntry(query: UnreadQuery<Found>, unread: Found, before: Entry<Found> | null): Entry<Found> {
+  #newEntry(query: UnreadQuery<Found>, unread: Found, oldEntry: CacheEntry<Found> | null): CacheEntry<Found> {
     const { group, partition, nowMs, times } = query
     const { record } = unread
-    const isSame = before !== null && record !== null && before.unread.record?.offset === record.offset
+    const isSameRecord = oldEntry !== null && record !== null && oldEntry.unread.record?.offset === record.offset
     // Keep the record's first bound on its append time, because the samples lose resolution as they age.
-    const beforeMs = isSame ? before.beforeMs : record === null ? 0 : times.appendedBeforeMs(record.offset)
+    const beforeMs = isSameRecord ? oldEntry.beforeMs : record === null ? 0 : times.appendedBeforeMs(record.offset)
     const entry = { unread, beforeMs: Math.min(beforeMs, nowMs), round: this.#round }
-    if (before === null && this.#count >= this.#options.entriesMax) return entry
-    const partitions = this.#groups.get(group) ?? new Map<ReadPartition<Found>, Entry<Found>>()
+    if (oldEntry === null && this.#entryCount >= this.#options.entriesMax) return entry
+    const partitions = this.#groups.get(group) ?? new Map<ReadPartition<Found>, CacheEntry<Found>>()
     this.#groups.set(group, partitions.set(partition, entry))
-    if (before === null) this.#count++
+    if (oldEntry === null) this.#entryCount++
     return entry
   }
 }
 
 /** A record's age by its timestamp. The append time `beforeMs` replaces a missing or later timestamp. */
 export function ageMsOf(timestamp: number, { nowMs, beforeMs }: { nowMs: number; beforeMs: number }): number {
-  const latest = Math.min(beforeMs, nowMs)
-  return Math.max(0, nowMs - (timestamp < 0 ? latest : Math.min(timestamp, latest)))
+  const latestMs = Math.min(beforeMs, nowMs)
+  return Math.max(0, nowMs - (timestamp < 0 ? latestMs : Math.min(timestamp, latestMs)))
 }

@@ -6,9 +6,9 @@ import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryState, MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
-/** This multiple of the ballast's size must be free to restore it, which leaves as much again for producers. */
+/** The reserve file is restored once this multiple of its size is free, which leaves space for producers too. */
 const RECOVERY_FACTOR = 2
-/** The backoff after a failed attempt. A disk quota can fail it although the file system reports free space. */
+/** The backoff after a failed allocation, which a disk quota can cause even if the file system has free space. */
 const RETRY_MS = 5_000
 
 export interface BallastProbe {
@@ -36,8 +36,8 @@ export class BallastWatch {
   constructor(context: MonitorContext<BallastProbe>, states: ReadonlyMap<LogDirectory, DirectoryState>) {
     this.#context = context
     this.#directories = [...states].map(([directory, state]) => {
-      directory.ballast.onReleased(() => this.#evaluate())
-      return { directory, state, device: this.#space(directory)?.device ?? null, retryMs: 0 }
+      directory.ballast.onReleased(() => this.#updateRejections())
+      return { directory, state, device: this.#diskSpaceOf(directory)?.device ?? null, retryMs: 0 }
     })
   }
 
@@ -54,22 +54,22 @@ export class BallastWatch {
   /** Called about once a second. */
   check(): void {
     if (!this.#isRunning) return
-    for (const watched of this.#directories) {
-      const { directory, state, retryMs } = watched
+    for (const entry of this.#directories) {
+      const { directory, state, retryMs } = entry
       if (directory.ballast.isAllocated || state.isStalled || this.#context.clock.monotonicMs() < retryMs) continue
-      const availableBytes = this.#space(directory)?.availableBytes ?? 0
-      if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#restoreBallast(watched)
+      const availableBytes = this.#diskSpaceOf(directory)?.availableBytes ?? 0
+      if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#restoreBallast(entry)
     }
-    this.#evaluate()
+    this.#updateRejections()
   }
 
-  #restoreBallast(watched: WatchedDirectory): void {
+  #restoreBallast(entry: WatchedDirectory): void {
     // The directory's logs report a failing disk.
-    if (tryDisk(() => watched.directory.ballast.allocate()) === true) return
-    watched.retryMs = this.#context.clock.monotonicMs() + RETRY_MS
+    if (tryDisk(() => entry.directory.ballast.allocate()) === true) return
+    entry.retryMs = this.#context.clock.monotonicMs() + RETRY_MS
   }
 
-  #evaluate(): void {
+  #updateRejections(): void {
     if (!this.#isRunning) return
     for (const { state, directory, device } of this.#directories) {
       const isFull = this.#directories.some(
@@ -82,7 +82,7 @@ export class BallastWatch {
     }
   }
 
-  #space({ path }: LogDirectory): DiskSpace | null {
+  #diskSpaceOf({ path }: LogDirectory): DiskSpace | null {
     return tryDisk(() => this.#context.disk.space(path))
   }
 }

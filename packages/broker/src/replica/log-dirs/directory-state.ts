@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError } from '@streambus/base'
 import type { Ballast } from '@streambus/storage-log'
 import type { DiskLimits } from '../../config/settings/disk.ts'
 
-/** What the disk monitors share. Each one reports through its own part of the probe. */
+/** The shared dependencies of the disk monitors. `Probe` is the interface through which a monitor reports. */
 export interface MonitorContext<Probe> {
   readonly clock: Clock
   readonly disk: Disk
@@ -19,7 +19,7 @@ export class DirectoryState {
   #stallWarning: string | null = null
   #spaceWarning: string | null = null
   #fullRejection: string | null = null
-  #failing: string | null = null
+  #writeFailure: string | null = null
   #failedWriteCount = 0
   readonly #ballast: Ballast
 
@@ -51,17 +51,17 @@ export class DirectoryState {
     return this.#stallWarning !== null || this.#stallRejection !== null
   }
 
-  /** The disk is full and the ballast is released. Optional writes must not use its space. */
+  /** The disk is full and the reserve file is released. Optional writes must not use the freed space. */
   get isFull(): boolean {
     return this.#fullRejection !== null
   }
 
   /** Producers are rejected for lack of disk space, or their writes fail for that reason. */
   get isOutOfSpace(): boolean {
-    return (this.#fullRejection ?? this.#spaceRejection ?? this.#failing) !== null
+    return (this.#fullRejection ?? this.#spaceRejection ?? this.#writeFailure) !== null
   }
 
-  /** Throws DiskError while an fsync is overdue. For callers that must not block on another one. */
+  /** Throws DiskError while an fsync is stalled, so that the caller does not block on a further fsync. */
   checkSyncs(): void {
     if (!this.isStalled) return
     const message = this.#stallRejection ?? this.#stallWarning ?? ''
@@ -79,11 +79,11 @@ export class DirectoryState {
 
   /** A message while writes fail for lack of space although no limit rejects them; otherwise null. */
   get failing(): string | null {
-    return this.#failing
+    return this.#writeFailure
   }
 
-  setFailing(failing: string | null): void {
-    this.#failing = failing
+  setFailing(message: string | null): void {
+    this.#writeFailure = message
   }
 
   setStall(warning: string | null, rejection: string | null): void {

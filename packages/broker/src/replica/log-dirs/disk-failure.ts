@@ -13,19 +13,22 @@ export interface DiskFailure {
 /** Describes a disk error in one of `logDirs`. Returns null for any other error. */
 export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFailure | null {
   if (!(error instanceof DiskError)) return null
-  const containing = logDirs
+  const parentLogDirs = logDirs
     .map(path => resolve(path))
     .filter(path => (resolve(error.path) + sep).startsWith(path + sep))
-  const [logDir] = containing.toSorted((a, b) => b.length - a.length)
+  const [logDir] = parentLogDirs.toSorted((a, b) => b.length - a.length)
   if (logDir === undefined) return null
-  const exiting = `the broker is exiting because log directory ${logDir} has failed (${error.code})`
+  const exitMessage = `the broker is exiting because log directory ${logDir} has failed (${error.code})`
   if (isResourceExhausted(error)) {
-    return { logDir, message: `${exiting}: free space on its disk or raise the file descriptor limit, and restart` }
+    return { logDir, message: `${exitMessage}: free space on its disk or raise the file descriptor limit, and restart` }
   }
-  const others =
+  const otherDirsHint =
     '. Unless it has the metadata, the restarted broker serves the other log directories; if it exits again, ' +
     'remove this one from log.dirs'
-  return { logDir, message: `${exiting}: check its disk (dmesg) and restart${logDirs.length > 1 ? others : ''}` }
+  return {
+    logDir,
+    message: `${exitMessage}: check its disk (dmesg) and restart${logDirs.length > 1 ? otherDirsHint : ''}`
+  }
 }
 
 /** Returns the result of `work`, or null if it throws DiskError. */

@@ -7,11 +7,11 @@ import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { type SpaceProbe, SpaceWatch } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
-const PERIOD_MS = 1_000
+const CHECK_INTERVAL_MS = 1_000
 /** A small disk can fill within a second, so the check interval shrinks with the free space. */
-const SPACE_MS_MIN = 50
+const SPACE_CHECK_MS_MIN = 50
 /** The assumed maximum write rate, from which the check interval is computed. */
-const BYTES_PER_MS = 100_000
+const WRITE_BYTES_PER_MS = 100_000
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
 
@@ -29,20 +29,20 @@ export class DiskWatch {
   readonly #options: DiskWatchOptions
   readonly #states: ReadonlyMap<LogDirectory, DirectoryState>
   readonly #watches: readonly { readonly stalls: StallWatch; readonly space: SpaceWatch; state: DirectoryState }[]
-  readonly #ballasts: BallastWatch
-  #timer: Timer | null = null
+  readonly #ballastWatch: BallastWatch
+  #stallTimer: Timer | null = null
   #spaceTimer: Timer | null = null
-  #checkedMs: number
+  #lastCheckMs: number
 
   constructor(options: DiskWatchOptions) {
     const { clock, syncRunningMs } = options
     this.#options = options
-    this.#checkedMs = clock.monotonicMs()
+    this.#lastCheckMs = clock.monotonicMs()
     this.#states = new Map(
       options.directories.map(directory => [directory, new DirectoryState(directory.path, directory.ballast)])
     )
     this.#watches = [...this.#states].map(([directory, state]) => {
-      const onStuck = (error: DiskError): void => this.#stuck(error)
+      const onStuck = (error: DiskError): void => this.#onStuck(error)
       const runningMs = (nowMs: number): number => syncRunningMs(directory, nowMs)
       return {
         state,
@@ -50,7 +50,7 @@ export class DiskWatch {
         space: new SpaceWatch({ ...options, state })
       }
     })
-    this.#ballasts = new BallastWatch(options, this.#states)
+    this.#ballastWatch = new BallastWatch(options, this.#states)
   }
 
   /** The state of a directory; always the same object. */
@@ -60,32 +60,32 @@ export class DiskWatch {
     return state
   }
 
-  /** Releases the ballast of the log directory that contains `path`, because its disk is full. */
+  /** Releases the reserve file of the log directory that contains `path`, because its disk is full. */
   releaseBallastIn(path: string): boolean {
     for (const state of this.#states.values()) if (path.startsWith(`${state.path}/`)) return state.releaseBallast()
     return false
   }
 
   /**
-   * Why no partitions may be created: the ballast is in use in the directory of `path`, which holds the metadata, or in
-   * all log directories. Null if they may.
+   * Why no partitions may be created: the reserved disk space is in use in the directory of `path`, which holds the
+   * metadata, or in all log directories. Null if they may.
    */
   diskFullReason(path: string): string | null {
-    const full = [...this.#states.values()].filter(({ isFull }) => isFull)
-    const own = full.find(state => path.startsWith(`${state.path}/`))
-    const blocking = own ?? (full.length === this.#states.size ? full[0] : undefined)
-    return blocking?.rejection ?? null
+    const fullDirs = [...this.#states.values()].filter(({ isFull }) => isFull)
+    const metadataDir = fullDirs.find(state => path.startsWith(`${state.path}/`))
+    const blockingDir = metadataDir ?? (fullDirs.length === this.#states.size ? fullDirs[0] : undefined)
+    return blockingDir?.rejection ?? null
   }
 
-  /** Called after startup. Allocates the ballast as soon as there is space, and rejects producers until then. */
+  /** Called after startup. Allocates the reserve files as soon as there is space, and rejects producers until then. */
   reserveBallast(): void {
-    this.#ballasts.start()
+    this.#ballastWatch.start()
   }
 
   start(): void {
-    this.#checkedMs = this.#options.clock.monotonicMs()
+    this.#lastCheckMs = this.#options.clock.monotonicMs()
     this.#scheduleStallCheck()
-    // Immediately, so that a broker that starts on a full disk does not accept writes for a second.
+    // Check immediately, so that a broker that starts on a full disk does not accept writes for a second.
     this.#checkSpace()
   }
 
@@ -97,36 +97,36 @@ export class DiskWatch {
   }
 
   stop(): void {
-    this.#timer?.cancel()
-    this.#timer = null
+    this.#stallTimer?.cancel()
+    this.#stallTimer = null
     this.#spaceTimer?.cancel()
     this.#spaceTimer = null
-    this.#ballasts.stop()
+    this.#ballastWatch.stop()
   }
 
   #scheduleStallCheck(): void {
-    this.#timer = this.#options.clock.after(PERIOD_MS, () => {
+    this.#stallTimer = this.#options.clock.after(CHECK_INTERVAL_MS, () => {
       this.#scheduleStallCheck()
       this.#checkStalls()
     })
   }
 
   #checkSpace(): void {
-    this.#ballasts.check()
-    let leftBytes = Number.POSITIVE_INFINITY
+    this.#ballastWatch.check()
+    let headroomBytes = Number.POSITIVE_INFINITY
     for (const { space, state } of this.#watches) {
       // statfs on an unresponsive device may block indefinitely.
-      if (!state.isStalled) leftBytes = Math.min(leftBytes, space.check())
+      if (!state.isStalled) headroomBytes = Math.min(headroomBytes, space.check())
     }
-    const delayMs = Math.min(PERIOD_MS, Math.max(SPACE_MS_MIN, leftBytes / BYTES_PER_MS))
+    const delayMs = Math.min(CHECK_INTERVAL_MS, Math.max(SPACE_CHECK_MS_MIN, headroomBytes / WRITE_BYTES_PER_MS))
     this.#spaceTimer = this.#options.clock.after(delayMs, () => this.#checkSpace())
   }
 
   #checkStalls(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    const gapMs = nowMs - this.#checkedMs
-    this.#checkedMs = nowMs
-    const pausedMs = gapMs > 2 * PERIOD_MS ? gapMs - PERIOD_MS : 0
+    const gapMs = nowMs - this.#lastCheckMs
+    this.#lastCheckMs = nowMs
+    const pausedMs = gapMs > 2 * CHECK_INTERVAL_MS ? gapMs - CHECK_INTERVAL_MS : 0
     for (const { stalls, space, state } of this.#watches) {
       const wasStalled = state.isStalled
       stalls.check(nowMs, pausedMs)
@@ -135,8 +135,8 @@ export class DiskWatch {
     }
   }
 
-  #stuck(error: DiskError): void {
-    if (this.#timer === null) return
+  #onStuck(error: DiskError): void {
+    if (this.#stallTimer === null) return
     this.stop()
     this.#options.onStuck(error)
   }

@@ -5,7 +5,7 @@ import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { isDiskFull } from '@streambus/storage-log'
 import { tryDisk } from './disk-failure.ts'
 
-/** In each log directory of a broker that has several: one line per directory, "id absolutePath". */
+/** With several log directories, each has this file, which lists them all as "id absolutePath" lines. */
 const SIBLINGS_FILE = '.log-dirs'
 const FSTAB = '/etc/fstab'
 /** File system types whose mount points are empty after every boot, or that have no mount point. */
@@ -13,9 +13,9 @@ const VOLATILE_TYPES: ReadonlySet<string> = new Set(['swap', 'tmpfs', 'ramfs'])
 
 export interface MountCheckOptions {
   readonly disk: Disk
-  /** `log.dirs` */
+  /** The paths in `log.dirs`. */
   readonly paths: readonly string[]
-  /** `log.dirs.lost`: directory ids, and paths. */
+  /** The directory ids and paths in `log.dirs.lost`. */
   readonly lost: readonly string[]
   /** The id in a directory's meta.properties; null if it has none. May throw DiskError. */
   readonly idIn: (path: string) => string | null
@@ -26,7 +26,7 @@ export class MountCheck {
   /** The directory ids of the readable entries of `log.dirs`, by path; null: the directory is empty. */
   readonly #ids = new Map<string, string | null>()
   /** The ids that the directories had at the last start, by absolute path. */
-  readonly #earlierIds = new Map<string, string>()
+  readonly #previousIds = new Map<string, string>()
 
   constructor(options: MountCheckOptions) {
     this.#options = options
@@ -37,7 +37,7 @@ export class MountCheck {
         if (id === null && options.disk.exists(path)) options.disk.list(path)
         this.#ids.set(path, id)
         const lines = readText(options.disk, `${path}/${SIBLINGS_FILE}`).matchAll(/^(\S+) (.+)$/gm)
-        for (const [, siblingId = '', sibling = ''] of lines) this.#earlierIds.set(sibling, siblingId)
+        for (const [, siblingId = '', sibling = ''] of lines) this.#previousIds.set(sibling, siblingId)
       } catch (error) {
         // The error is reported when the directory is opened.
         if (!(error instanceof DiskError)) throw error
@@ -49,13 +49,15 @@ export class MountCheck {
   problem(path: string): string | null {
     const { disk, lost } = this.#options
     if (this.#ids.get(path) !== null) return null
-    const id = this.#earlierIds.get(resolve(path))
+    const id = this.#previousIds.get(resolve(path))
     if (id !== undefined && ![...this.#ids.values()].includes(id)) {
       if (lost.includes(id)) return null
       const remedy = `if its data is permanently lost, set log.dirs.lost=${id} to use it as a new directory`
       return `log directory ${path} is empty, but had the id ${id} before: mount its disk and restart; ${remedy}`
     }
-    const mountPoint = lost.some(each => resolve(each) === resolve(path)) ? null : unmountedAbove(disk, resolve(path))
+    const mountPoint = lost.some(each => resolve(each) === resolve(path))
+      ? null
+      : unmountedAncestor(disk, resolve(path))
     if (mountPoint === null) return null
     const remedy = `to create a new log directory there without that disk, start once with log.dirs.lost=${path}`
     return `log directory ${path} is empty, and ${mountPoint} of ${FSTAB} is not mounted: mount it and restart; ${remedy}`
@@ -66,19 +68,19 @@ export class MountCheck {
    * own is not among them: that disk was replaced or wiped.
    */
   unmountedIds(): ReadonlySet<string> {
-    const unmounted = this.#options.paths.filter(path => this.problem(path) !== null && !this.#hasOwnDisk(path))
-    return new Set(unmounted.flatMap(path => this.#earlierIds.get(resolve(path)) ?? []))
+    const unmountedPaths = this.#options.paths.filter(path => this.problem(path) !== null && !this.#hasOwnDisk(path))
+    return new Set(unmountedPaths.flatMap(path => this.#previousIds.get(resolve(path)) ?? []))
   }
 
   /** Whether `path` is on a mounted device that has neither the root directory nor a log directory with data. */
   #hasOwnDisk(path: string): boolean {
     const { disk, paths } = this.#options
-    if (unmountedAbove(disk, resolve(path)) !== null) return false
-    const others = [resolve('/'), ...paths.filter(each => this.#ids.get(each) != null)]
+    if (unmountedAncestor(disk, resolve(path)) !== null) return false
+    const otherPaths = [resolve('/'), ...paths.filter(each => this.#ids.get(each) != null)]
     const isSeparate = tryDisk(() => {
-      let existing = resolve(path)
-      while (!disk.exists(existing) && existing !== dirname(existing)) existing = dirname(existing)
-      return others.every(other => disk.space(other).device !== disk.space(existing).device)
+      let ancestor = resolve(path)
+      while (!disk.exists(ancestor) && ancestor !== dirname(ancestor)) ancestor = dirname(ancestor)
+      return otherPaths.every(other => disk.space(other).device !== disk.space(ancestor).device)
     })
     return isSeparate ?? false
   }
@@ -87,7 +89,7 @@ export class MountCheck {
   record(directoryIds: ReadonlyMap<string, string>): void {
     const { disk, paths } = this.#options
     const lines = paths.flatMap(path => {
-      const id = directoryIds.get(path) ?? this.#ids.get(path) ?? this.#earlierIds.get(resolve(path))
+      const id = directoryIds.get(path) ?? this.#ids.get(path) ?? this.#previousIds.get(resolve(path))
       return id === undefined ? [] : [`${id} ${resolve(path)}\n`]
     })
     const text = paths.length > 1 ? lines.join('') : ''
@@ -104,13 +106,18 @@ export class MountCheck {
 }
 
 /** The unmounted mount point of fstab at or above `path`; null if there is none, or a mounted one is nearer. */
-function unmountedAbove(disk: Disk, path: string): string | null {
+function unmountedAncestor(disk: Disk, path: string): string | null {
   return tryDisk(() => {
     const isMounted = (mountPoint: string): boolean =>
       disk.exists(mountPoint) && disk.space(mountPoint).device !== disk.space(dirname(mountPoint)).device
-    const above = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
-    if (above.length === 0) return null
-    for (let at = path; at !== dirname(at) && !isMounted(at); at = dirname(at)) if (above.includes(at)) return at
+    const parentMounts = mountPointsIn(readText(disk, FSTAB)).filter(each => `${path}/`.startsWith(`${each}/`))
+    if (parentMounts.length === 0) return null
+    for (
+      let directory = path;
+      directory !== dirname(directory) && !isMounted(directory);
+      directory = dirname(directory)
+    )
+      if (parentMounts.includes(directory)) return directory
     return null
   })
 }

@@ -17,11 +17,14 @@ export interface LogDirPathOptions {
 }
 
 /** The paths to open, in order. Throws ConfigErrors if two of them conflict. */
-export function logDirPaths(configured: readonly string[], { home, placeOf }: LogDirPathOptions): readonly string[] {
-  const paths = configured.map(path => withHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
+export function logDirPaths(
+  configuredPaths: readonly string[],
+  { home, placeOf }: LogDirPathOptions
+): readonly string[] {
+  const paths = configuredPaths.map(path => expandHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
   const entries = paths.map(path => ({ path, resolved: placeOf(path) }))
   const problems = entries.flatMap(({ path, resolved }, index) =>
-    entries.slice(0, index).map(other => problemOf(path, resolved, other))
+    entries.slice(0, index).map(other => conflictMessage(path, resolved, other))
   )
   const messages = problems.filter(problem => problem !== null)
   if (messages.length > 0) throw new ConfigErrors(messages)
@@ -29,28 +32,28 @@ export function logDirPaths(configured: readonly string[], { home, placeOf }: Lo
 }
 
 /** Expands `~`, which shells leave alone in `--log-dirs=~/data` and `A=x,~/data`, as do configuration files. */
-function withHome(path: string, placeOf: LogDirPathOptions['placeOf'], home: string): string {
+function expandHome(path: string, placeOf: LogDirPathOptions['placeOf'], home: string): string {
   const isHome = path === '~' || path.startsWith('~/')
   return isHome && home !== '' && placeOf('./~').identity === null ? `${home}${path.slice(1)}` : path
 }
 
-function problemOf(
+function conflictMessage(
   path: string,
   resolved: ResolvedPath,
   other: { readonly path: string; readonly resolved: ResolvedPath }
 ): string | null {
   const isSame = resolved.path === other.resolved.path || (resolved.identity ?? '') === other.resolved.identity
   if (isSame) return `log.dirs: ${other.path} and ${path} are the same directory, ${resolved.path}: give it once`
-  const inner =
+  const partitionName =
     partitionNameWithin(resolved.path, other.resolved.path) ?? partitionNameWithin(other.resolved.path, resolved.path)
-  if (inner === null) return null
-  const both = `log.dirs: of ${other.path} and ${path} one is inside the other`
-  return `${both}, where ${inner} would be a partition: choose directories beside each other`
+  if (partitionName === null) return null
+  const nestingMessage = `log.dirs: of ${other.path} and ${path} one is inside the other`
+  return `${nestingMessage}, where ${partitionName} would be a partition: choose directories beside each other`
 }
 
-/** The first component of `path` below `outer`, if it is a valid partition directory name. */
-function partitionNameWithin(path: string, outer: string): string | null {
-  if (!path.startsWith(outer + sep)) return null
-  const [name = ''] = path.slice(outer.length + 1).split(sep)
+/** The first component of `path` below `parent`, if it is a valid partition directory name. */
+function partitionNameWithin(path: string, parent: string): string | null {
+  if (!path.startsWith(parent + sep)) return null
+  const [name = ''] = path.slice(parent.length + 1).split(sep)
   return parsePartitionDirectoryName(name) === null ? null : name
 }

@@ -11,7 +11,7 @@ const REJECT_FRACTION_MAX = 0.05
 /** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
 const RECOVERY_FACTOR = 1.1
 /** Writes count as working again after this long without a failure, if this much space is free. */
-const QUIET_MS = 10_000
+const FAILURE_FREE_MS = 10_000
 const RECOVERED_BYTES_MIN = BALLAST_BYTES
 
 /** The number of free bytes below which producers are rejected. */
@@ -25,7 +25,7 @@ export interface SpaceProbe {
   /** Called when producers are rejected, and with null when they are accepted again. */
   spaceRejection(path: string, rejection: string | null): void
   /** Called when writes fail for lack of space although no limit is reached, and with null when they recover. */
-  writesFailing(path: string, failing: string | null): void
+  writesFailing(path: string, message: string | null): void
 }
 
 export interface SpaceWatchOptions extends MonitorContext<SpaceProbe> {
@@ -42,7 +42,7 @@ export class SpaceWatch {
   #isRejecting = false
   #isFailing = false
   #failedCount = 0
-  #failedMs = 0
+  #lastFailureMs = 0
 
   constructor(options: SpaceWatchOptions) {
     this.#options = options
@@ -58,19 +58,19 @@ export class SpaceWatch {
     this.#checkWrites(space)
     if (space === null) return Number.POSITIVE_INFINITY
     const { warnBytes, refuseBytes } = limits()
-    const free = `${state.path}: ${space.availableBytes} of ${space.totalBytes} bytes are free`
-    const warnBelow = Math.min(warnBytes, space.totalBytes * WARN_FRACTION_MAX)
-    const rejectBelow = rejectThresholdBytes(space, refuseBytes)
+    const freeSpaceText = `${state.path}: ${space.availableBytes} of ${space.totalBytes} bytes are free`
+    const warnThreshold = Math.min(warnBytes, space.totalBytes * WARN_FRACTION_MAX)
+    const rejectThreshold = rejectThresholdBytes(space, refuseBytes)
     const wasLow = this.#isLow
     const wasRejecting = this.#isRejecting
-    this.#isLow = isBelow(space, warnBelow, wasLow)
-    this.#isRejecting = isBelow(space, rejectBelow, wasRejecting)
-    const warning = this.#isLow ? `${free}, ${warningText(warnBelow)}` : null
-    const rejection = this.#isRejecting ? `${free}, ${rejectionMessage(rejectBelow)}` : null
+    this.#isLow = isBelow(space, warnThreshold, wasLow)
+    this.#isRejecting = isBelow(space, rejectThreshold, wasRejecting)
+    const warning = this.#isLow ? `${freeSpaceText}, ${warningText(warnThreshold)}` : null
+    const rejection = this.#isRejecting ? `${freeSpaceText}, ${rejectionMessage(rejectThreshold)}` : null
     state.setSpace(warning, rejection)
     if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
     if (this.#isRejecting !== wasRejecting) probe.spaceRejection(state.path, rejection)
-    return rejectBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectBelow
+    return rejectThreshold === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectThreshold
   }
 
   /** A disk quota can fail writes although the file system reports free space, so failed writes are tracked too. */
@@ -80,9 +80,9 @@ export class SpaceWatch {
     const wasFailing = this.#isFailing
     if (state.failedWriteCount !== this.#failedCount) {
       this.#failedCount = state.failedWriteCount
-      this.#failedMs = nowMs
+      this.#lastFailureMs = nowMs
       this.#isFailing = true
-    } else if (nowMs - this.#failedMs >= QUIET_MS && (space === null || hasSpace(space))) {
+    } else if (nowMs - this.#lastFailureMs >= FAILURE_FREE_MS && (space === null || hasSpace(space))) {
       this.#isFailing = false
     }
     if (this.#isFailing === wasFailing) return
@@ -113,18 +113,20 @@ function limitText(setting: string, limitBytes: number): string {
   return `${setting} requires (${Math.floor(limitBytes)})`
 }
 
-/** Each new partition immediately needs a directory and several small files. */
+/** The free space required to create partitions, because each needs a directory and several files immediately. */
 const FREE_BYTES_MIN = 1024 * 1024
 
-/** A message for the client that wants to create partitions; null if they fit. */
+/** The error message if there is too little disk space to create partitions; otherwise null. */
 export function freeSpaceProblem(disk: Disk, directories: readonly LogDirectory[]): string | null {
-  const free = Math.max(...directories.map(({ path }) => disk.space(path).availableBytes))
-  return free >= FREE_BYTES_MIN ? null : `${free} bytes are free in log.dirs, ${FREE_BYTES_MIN} are needed: free space`
+  const freeBytes = Math.max(...directories.map(({ path }) => disk.space(path).availableBytes))
+  return freeBytes >= FREE_BYTES_MIN
+    ? null
+    : `${freeBytes} bytes are free in log.dirs, ${FREE_BYTES_MIN} are needed: free space`
 }
 
 /**
- * The space that compaction may use on a disk that is almost full. It releases the ballast if less than that is free,
- * and leaves half of it for deletions, checkpoints and the next startup.
+ * The space that compaction may use on a disk that is almost full. Releases the reserve file if less than its size is
+ * free, and leaves half of the reserve for deletions, checkpoints and the next startup.
  */
 export function spareBytesIn(disk: Disk, { path, ballast }: LogDirectory): number {
   try {

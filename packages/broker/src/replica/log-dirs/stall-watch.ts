@@ -49,16 +49,18 @@ export class StallWatch {
     const { warnMs, refuseMs, exitMs } = limits()
     const runningMs = this.#runningMs(nowMs, pausedMs)
     probe.syncRunning(state.path, runningMs)
-    const isOver = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
-    const pending = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
-    if (isOver(exitMs)) {
-      const message = `${pending}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
+    const exceeds = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
+    const stallText = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
+    if (exceeds(exitMs)) {
+      const message = `${stallText}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
       return onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: state.path, message }))
     }
-    const rejection = isOver(refuseMs)
-      ? `${pending}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
+    const rejection = exceeds(refuseMs)
+      ? `${stallText}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
       : null
-    const warning = isOver(warnMs) ? `${pending}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk` : null
+    const warning = exceeds(warnMs)
+      ? `${stallText}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk`
+      : null
     state.setStall(warning, rejection)
     this.#report(runningMs, rejection)
   }
@@ -78,8 +80,8 @@ export class StallWatch {
     if (pausedMs > 0) this.#pauses.push({ endedMs: nowMs, pausedMs })
     // Pauses that ended before the oldest pending fsync began are irrelevant.
     this.#pauses = runningMs === 0 ? [] : this.#pauses.filter(pause => pause.endedMs > startedMs)
-    let countedMs = runningMs
-    for (const pause of this.#pauses) countedMs -= pause.pausedMs
-    return Math.max(0, countedMs)
+    let unpausedMs = runningMs
+    for (const pause of this.#pauses) unpausedMs -= pause.pausedMs
+    return Math.max(0, unpausedMs)
   }
 }

@@ -23,7 +23,7 @@ export interface DiskFullReporterOptions {
  */
 export class DiskFullReporter {
   readonly #options: DiskFullReporterOptions
-  #nextMs = 0
+  #nextReportMs = 0
 
   constructor(options: DiskFullReporterOptions) {
     this.#options = options
@@ -33,11 +33,11 @@ export class DiskFullReporter {
   tick(): void {
     const { clock, nodeId, partitions, cluster } = this.#options
     const isFull = partitions.isOutOfSpace
-    if (cluster.isFull(nodeId) === isFull || clock.monotonicMs() < this.#nextMs) return
-    this.#nextMs = Number.POSITIVE_INFINITY
+    if (cluster.isFull(nodeId) === isFull || clock.monotonicMs() < this.#nextReportMs) return
+    this.#nextReportMs = Number.POSITIVE_INFINITY
     void cluster.report(isFull).then(() => {
       // The report is in the metadata by now, or it was lost.
-      this.#nextMs = cluster.isFull(nodeId) === isFull ? 0 : clock.monotonicMs() + RETRY_MS
+      this.#nextReportMs = cluster.isFull(nodeId) === isFull ? 0 : clock.monotonicMs() + RETRY_MS
     })
   }
 }

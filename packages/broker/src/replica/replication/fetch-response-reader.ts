@@ -14,9 +14,9 @@ export class FetchResponseReader implements ReadInto, ResponseSource {
   readonly #frameBytesMax: number
   #onResponse: (frame: Buffer) => void = () => {}
   #onError: (error: Error) => void = () => {}
-  #current: Buffer | null = null
-  #currentBytes = 0
-  #used: Buffer | null = null
+  #readBuffer: Buffer | null = null
+  #bufferedBytes = 0
+  #consumedBuffer: Buffer | null = null
 
   constructor(pool: BufferPool, frameBytesMax: number) {
     this.#pool = pool
@@ -29,15 +29,15 @@ export class FetchResponseReader implements ReadInto, ResponseSource {
   }
 
   buffer(): Buffer {
-    this.#current ??= this.#pool.take(READ_BYTES_MIN)
-    return this.#current.subarray(this.#currentBytes)
+    this.#readBuffer ??= this.#pool.take(READ_BYTES_MIN)
+    return this.#readBuffer.subarray(this.#bufferedBytes)
   }
 
   callback(count: number): boolean {
-    this.#releaseUsed()
-    this.#currentBytes += count
+    this.#releaseConsumedBuffer()
+    this.#bufferedBytes += count
     try {
-      this.#advance()
+      this.#emitFrames()
     } catch (error) {
       this.#onError(error as Error)
     }
@@ -46,38 +46,38 @@ export class FetchResponseReader implements ReadInto, ResponseSource {
 
   /** Called after the connection has closed. */
   close(): void {
-    this.#releaseUsed()
-    if (this.#current !== null) this.#pool.give(this.#current)
-    this.#current = null
+    this.#releaseConsumedBuffer()
+    if (this.#readBuffer !== null) this.#pool.give(this.#readBuffer)
+    this.#readBuffer = null
   }
 
-  #advance(): void {
-    const current = this.#current as Buffer
-    const end = this.#currentBytes
-    let at = 0
-    let frameBytes = this.#frameBytesAt(current, at)
-    while (frameBytes <= end - at) {
-      this.#onResponse(current.subarray(at + FRAME_LENGTH_BYTES, at + frameBytes))
-      at += frameBytes
-      frameBytes = this.#frameBytesAt(current, at)
+  #emitFrames(): void {
+    const buffer = this.#readBuffer as Buffer
+    const end = this.#bufferedBytes
+    let position = 0
+    let frameBytes = this.#frameBytesAt(buffer, position)
+    while (frameBytes <= end - position) {
+      this.#onResponse(buffer.subarray(position + FRAME_LENGTH_BYTES, position + frameBytes))
+      position += frameBytes
+      frameBytes = this.#frameBytesAt(buffer, position)
     }
-    if (at === 0 && frameBytes <= current.length) return
-    this.#current = this.#pool.take(Math.max(READ_BYTES_MIN, frameBytes))
-    this.#currentBytes = current.copy(this.#current, 0, at, end)
-    if (at === 0) this.#pool.give(current)
-    else this.#used = current
+    if (position === 0 && frameBytes <= buffer.length) return
+    this.#readBuffer = this.#pool.take(Math.max(READ_BYTES_MIN, frameBytes))
+    this.#bufferedBytes = buffer.copy(this.#readBuffer, 0, position, end)
+    if (position === 0) this.#pool.give(buffer)
+    else this.#consumedBuffer = buffer
   }
 
   /** The frame's size, including its length prefix. While the prefix is incomplete, more than the bytes available. */
-  #frameBytesAt(current: Buffer, at: number): number {
-    if (this.#currentBytes - at < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
-    const length = current.readInt32BE(at)
+  #frameBytesAt(buffer: Buffer, position: number): number {
+    if (this.#bufferedBytes - position < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
+    const length = buffer.readInt32BE(position)
     checkFrameLength(length, this.#frameBytesMax)
     return FRAME_LENGTH_BYTES + length
   }
 
-  #releaseUsed(): void {
-    if (this.#used !== null) this.#pool.give(this.#used)
-    this.#used = null
+  #releaseConsumedBuffer(): void {
+    if (this.#consumedBuffer !== null) this.#pool.give(this.#consumedBuffer)
+    this.#consumedBuffer = null
   }
 }

@@ -12,8 +12,8 @@ const WAIT_MS_MAX = 500
 const IN_FLIGHT_MAX = 2
 /** A throttled partition notices a higher rate within this time. */
 const THROTTLE_CHECK_MS = 1_000
-/** A slower fsync must not delay the fetches of other partitions. */
-const SYNC_MS = 5
+/** How long the next fetch waits for pending fsyncs, so that a slow fsync does not delay other partitions. */
+const FSYNC_WAIT_MS = 5
 /** A leader that has not responded this long after WAIT_MS_MAX counts as failed: its machine may be down. */
 const RESPONSE_TIMEOUT_MS = 1_500
 /** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
@@ -40,10 +40,10 @@ export interface FetcherOptions {
   readonly link: () => LeaderLink
   readonly nodeId: number
   readonly brokerEpoch: () => number
-  /** [replica.fetch.response.max.bytes], and [replica.fetch.max.bytes] per partition. */
+  /** The size limits of a response (replica.fetch.response.max.bytes) and a partition (replica.fetch.max.bytes). */
   readonly bytesMax: () => number
   readonly partitionBytesMax: () => number
-  /** Shared by all fetchers of this broker. */
+  /** The reassignment throttle, which all fetchers of this broker share. */
   readonly throttle: ReassignmentThrottle
   /** Called with a Kafka error name, DISCONNECTED or TIMED_OUT. */
   readonly onFailed: (error: string) => void
@@ -59,15 +59,15 @@ export class Fetcher {
   #link: LeaderLink
   readonly #followed = new PartitionMap<FollowerFetchState>()
   /** Partitions to include in the next request. */
-  readonly #due = new Set<FollowerFetchState>()
+  readonly #duePartitions = new Set<FollowerFetchState>()
   /** Partitions that are waiting for their fsync. */
-  readonly #syncing = new Set<FollowerFetchState>()
-  readonly #catchUp = new CatchUpLimit()
-  #forgotten: FollowerFetchState[] = []
+  readonly #awaitingFsync = new Set<FollowerFetchState>()
+  readonly #catchUpLimit = new CatchUpLimit()
+  #forgottenPartitions: FollowerFetchState[] = []
   #sessionId = 0
   #sessionEpoch = 0
   /** Counts sessions, so that responses of an earlier one are ignored. */
-  #session = 0
+  #sessionGeneration = 0
   #requestCount = 0
   #inFlight = 0
   #backoffMs = 0
@@ -98,15 +98,15 @@ export class Fetcher {
     const { topicId, index } = fetchState.replica
     if (this.#followed.get(topicId, index) !== fetchState) return
     this.#followed.delete(topicId, index)
-    this.#due.delete(fetchState)
-    this.#syncing.delete(fetchState)
-    this.#forgotten.push(fetchState)
+    this.#duePartitions.delete(fetchState)
+    this.#awaitingFsync.delete(fetchState)
+    this.#forgottenPartitions.push(fetchState)
     this.#maybeSend()
   }
 
   /** Called when the fetched records of `fetchState` are fsynced. One request reports all partitions of that fsync. */
   durable(fetchState: FollowerFetchState): void {
-    if (!fetchState.isDurable || !this.#syncing.delete(fetchState)) return
+    if (!fetchState.isDurable || !this.#awaitingFsync.delete(fetchState)) return
     this.#enqueue(fetchState)
     if (this.#isSendScheduled) return
     this.#isSendScheduled = true
@@ -125,45 +125,46 @@ export class Fetcher {
 
   #requestWhenDurable(fetchState: FollowerFetchState): void {
     if (fetchState.isDurable) this.#enqueue(fetchState)
-    else this.#syncing.add(fetchState)
+    else this.#awaitingFsync.add(fetchState)
     this.#maybeSend()
   }
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #enqueue(fetchState: FollowerFetchState): void {
     const waitMs = isBeingAdded(fetchState) ? this.#options.throttle.waitMs : 0
-    if (waitMs <= 0) return void this.#due.add(fetchState)
+    if (waitMs <= 0) return void this.#duePartitions.add(fetchState)
     mark('a reassignment is throttled')
     this.#requestAfter(fetchState, Math.min(waitMs, THROTTLE_CHECK_MS))
   }
 
   #maybeSend(): void {
     if (this.#isClosed || this.#isPaused || this.#followed.size === 0) return
-    const hasUpdates = this.#due.size > 0 || this.#forgotten.length > 0
+    const hasUpdates = this.#duePartitions.size > 0 || this.#forgottenPartitions.length > 0
     // The session id is not known before the first response.
     const mayOverlap = this.#sessionId !== 0 && this.#inFlight < IN_FLIGHT_MAX
-    if (hasUpdates ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#syncing.size === 0) this.#send()
-    else if (this.#inFlight === 0) this.#after(SYNC_MS, () => this.#poll())
+    if (hasUpdates ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#awaitingFsync.size === 0)
+      this.#send()
+    else if (this.#inFlight === 0) this.#setTimer(FSYNC_WAIT_MS, () => this.#poll())
   }
 
   #poll(): void {
-    if (this.#inFlight === 0 && this.#followed.size > this.#syncing.size) this.#send()
+    if (this.#inFlight === 0 && this.#followed.size > this.#awaitingFsync.size) this.#send()
   }
 
   #send(): void {
-    const session = this.#session
-    const number = ++this.#requestCount
+    const generation = this.#sessionGeneration
+    const requestNumber = ++this.#requestCount
     if (this.#inFlight === 0) this.#recordContact()
     this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#checkTimeout())
-    const request = this.#request(number)
+    const request = this.#buildRequest(requestNumber)
     const sentMs = this.#options.clock.monotonicMs()
     this.#inFlight++
     this.#link.fetch(request).then(
       response => {
-        if (session === this.#session) this.#onResponse(response, number, sentMs)
+        if (generation === this.#sessionGeneration) this.#onResponse(response, requestNumber, sentMs)
       },
       () => {
-        if (session === this.#session) this.#failed('DISCONNECTED')
+        if (generation === this.#sessionGeneration) this.#resetSession('DISCONNECTED')
       }
     )
   }
@@ -180,25 +181,25 @@ export class Fetcher {
     const { clock, link } = this.#options
     // A large response on a slow link is still arriving.
     if (this.#link.receivedBytes !== this.#receivedBytes) this.#recordContact()
-    const leftMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
-    if (leftMs > 0 || !hasRechecked) {
-      this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#checkTimeout(leftMs <= 0))
+    const remainingMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
+    if (remainingMs > 0 || !hasRechecked) {
+      this.#watchdog = clock.after(Math.max(remainingMs, RECHECK_MS), () => this.#checkTimeout(remainingMs <= 0))
       return
     }
     mark('a fetch times out')
     this.#link.close()
     this.#link = link()
-    this.#failed('TIMED_OUT')
+    this.#resetSession('TIMED_OUT')
   }
 
-  #request(number: number): Input<FetchRequest> {
+  #buildRequest(requestNumber: number): Input<FetchRequest> {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
     const topics = new Map<string, ReturnType<FollowerFetchState['request']>[]>()
     let catchUpBytes: number | undefined
-    for (const fetchState of this.#due) {
+    for (const fetchState of this.#duePartitions) {
       // The topic had `flush.policy=os` when the partition was queued.
       if (!fetchState.isDurable) {
-        this.#syncing.add(fetchState)
+        this.#awaitingFsync.add(fetchState)
         fetchState.replica.log.requestSync()
         continue
       }
@@ -208,26 +209,26 @@ export class Fetcher {
       partitions.push(
         fetchState.request(isBeingAdded(fetchState) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
       )
-      fetchState.lastRequestNumber = number
+      fetchState.lastRequestNumber = requestNumber
     }
-    this.#due.clear()
-    const forgotten = this.#forgotten.filter(
+    this.#duePartitions.clear()
+    const forgottenPartitions = this.#forgottenPartitions.filter(
       ({ replica }) => this.#followed.get(replica.topicId, replica.index) === undefined
     )
-    this.#forgotten = []
-    const isFirst = this.#sessionId === 0
+    this.#forgottenPartitions = []
+    const isFullFetch = this.#sessionId === 0
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       // No other request can be sent before this response, so the leader must not delay it.
-      maxWaitMs: isFirst ? 0 : WAIT_MS_MAX,
+      maxWaitMs: isFullFetch ? 0 : WAIT_MS_MAX,
       minBytes: 1,
       maxBytes: bytesMax(),
       sessionId: this.#sessionId,
-      sessionEpoch: isFirst ? 0 : ++this.#sessionEpoch,
+      sessionEpoch: isFullFetch ? 0 : ++this.#sessionEpoch,
       topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
-      forgottenTopicsData: isFirst
+      forgottenTopicsData: isFullFetch
         ? []
-        : forgotten.map(({ replica }) => ({ topicId: replica.topicId, partitions: [replica.index] }))
+        : forgottenPartitions.map(({ replica }) => ({ topicId: replica.topicId, partitions: [replica.index] }))
     }
   }
 
@@ -235,13 +236,13 @@ export class Fetcher {
   #catchUpBytes(): number {
     const bytesMax = this.#options.partitionBytesMax()
     for (const { replica } of this.#followed.values()) {
-      if (replica.isInIsr) return Math.min(bytesMax, this.#catchUp.partitionBytes)
+      if (replica.isInIsr) return Math.min(bytesMax, this.#catchUpLimit.partitionBytes)
     }
     return bytesMax
   }
 
-  #onResponse(response: FetchResponse, number: number, sentMs: number): void {
-    if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
+  #onResponse(response: FetchResponse, requestNumber: number, sentMs: number): void {
+    if (response.errorCode !== Errors.NONE.code) return this.#resetSession(errorByCode(response.errorCode).name)
     this.#inFlight--
     this.#recordContact()
     this.#sessionId = response.sessionId
@@ -250,22 +251,22 @@ export class Fetcher {
       for (const partition of partitions) {
         const fetchState = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
-        if (fetchState === undefined || fetchState.lastRequestNumber > number) continue
+        if (fetchState === undefined || fetchState.lastRequestNumber > requestNumber) continue
         // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
-        this.#due.delete(fetchState)
+        this.#duePartitions.delete(fetchState)
         const byteCount = partition.records?.length ?? 0
         if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)
         if (fetchState.replica.isAdding) this.#options.throttle.spend(byteCount)
-        const step = accept(fetchState, partition)
+        const step = applyResponse(fetchState, partition)
         const { log } = fetchState.replica
-        this.#catchUp.count(byteCount, isBeingAdded(fetchState) && log.logEndOffset < partition.highWatermark)
+        this.#catchUpLimit.count(byteCount, isBeingAdded(fetchState) && log.logEndOffset < partition.highWatermark)
         if (step === 'fetch') this.#enqueue(fetchState)
-        else if (step === 'sync') this.#syncing.add(fetchState)
+        else if (step === 'sync') this.#awaitingFsync.add(fetchState)
         if (step === 'later') this.#requestAfterBackoff(fetchState)
         else fetchState.backoffMs = 0
       }
     }
-    this.#catchUp.adjust(sentMs, this.#lastContactMs)
+    this.#catchUpLimit.adjust(sentMs, this.#lastContactMs)
     this.#maybeSend()
   }
 
@@ -282,28 +283,28 @@ export class Fetcher {
   }
 
   /** The leader is unreachable or has lost the session. After a backoff, a new session lists all partitions. */
-  #failed(error: string): void {
-    this.#session++
+  #resetSession(error: string): void {
+    this.#sessionGeneration++
     this.#sessionId = 0
     this.#sessionEpoch = 0
     this.#inFlight = 0
-    this.#forgotten = []
+    this.#forgottenPartitions = []
     for (const fetchState of this.#followed.values()) {
       fetchState.onSessionLost()
-      if (fetchState.isDurable) this.#due.add(fetchState)
-      else this.#syncing.add(fetchState)
+      if (fetchState.isDurable) this.#duePartitions.add(fetchState)
+      else this.#awaitingFsync.add(fetchState)
     }
     this.#options.onFailed(error)
     const backoffMs = this.#backoffMs
     this.#backoffMs = nextBackoffMs(backoffMs)
     this.#isPaused = true
-    this.#after(backoffMs, () => {
+    this.#setTimer(backoffMs, () => {
       this.#isPaused = false
       this.#maybeSend()
     })
   }
 
-  #after(delayMs: number, run: () => void): void {
+  #setTimer(delayMs: number, run: () => void): void {
     this.#timer?.cancel()
     this.#timer = this.#options.clock.after(delayMs, () => {
       this.#timer = null
@@ -317,8 +318,8 @@ function isBeingAdded({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
 }
 
-/** A read error during truncation may be transient. */
-function accept(fetchState: FollowerFetchState, partition: LeaderResponse): FollowStep {
+/** Applies a partition's response. A read error during truncation may be transient, so the fetch is retried. */
+function applyResponse(fetchState: FollowerFetchState, partition: LeaderResponse): FollowStep {
   try {
     return fetchState.accept(partition)
   } catch (error) {

@@ -52,11 +52,11 @@ export class FollowerFetchState {
   #isCopiedFromStart = false
   /** The fetch offset of a withdrawn follower whose own log start is out of the leader's range. */
   #withdrawnOffset: number | null = null
-  /** No leader epoch has shown yet that this log is a prefix of the leader's. An ISR member's committed part is one. */
+  /** True until the log is known to be a prefix of the leader's log, as an ISR member's committed records are. */
   #isUnmatched: boolean
   /** The log end offset at which the follower last dropped a response because of an unexplained offset gap. */
   #refetchedGapOffset = -1
-  #discarded: DiscardedRecords | null = null
+  #quarantineCopy: DiscardedRecords | null = null
 
   /** `onDurable` is called when a `sync` step has finished. */
   constructor(
@@ -199,8 +199,8 @@ export class FollowerFetchState {
   }
 
   /**
-   * The leader has deleted the records that could show a divergence. This log may hold other ones at those offsets, and
-   * its producer state would keep a transaction open whose marker it never gets.
+   * The leader has deleted the records that could show a divergence. This log may hold different records at those
+   * offsets, and its producer state would keep a transaction open whose marker it never gets.
    */
   #endsAtLeaderStart({ logStartOffset: leaderStart }: LeaderResponse): boolean {
     const { logStartOffset, logEndOffset } = this.replica.log
@@ -211,8 +211,8 @@ export class FollowerFetchState {
 
   #restart(offset: number): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
-    const unfinished = this.#saveDiscarded(logStartOffset)
-    if (unfinished !== null) return unfinished
+    const pendingStep = this.#saveDiscarded(logStartOffset)
+    if (pendingStep !== null) return pendingStep
     if (logStartOffset < logEndOffset) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
     this.replica.truncateFullyAndStartAt(offset)
     return 'fetch'
@@ -227,25 +227,25 @@ export class FollowerFetchState {
   }
 
   /**
-   * Saves the records from `offset` on if an unclean election may have discarded them, one part for each response.
-   * Null: they may be discarded now.
+   * Saves the records from `offset` on if an unclean election may have discarded them, one chunk per fetch response.
+   * Returns the next step, or null once the records may be truncated.
    */
   #saveDiscarded(offset: number): FollowStep | null {
     const { replica } = this
     if (!this.#predatesUncleanElection || offset >= replica.log.logEndOffset) return null
-    if (this.#discarded?.fromOffset !== offset) this.#discarded = replica.discardFrom(offset)
-    const discarded = this.#discarded
+    if (this.#quarantineCopy?.fromOffset !== offset) this.#quarantineCopy = replica.discardFrom(offset)
+    const quarantineCopy = this.#quarantineCopy
     try {
-      if (discarded === null) return null
-      if (!discarded.step()) return 'fetch'
+      if (quarantineCopy === null) return null
+      if (!quarantineCopy.step()) return 'fetch'
     } catch (error) {
       if (!isUnreadable(error) && !(error instanceof DiskError)) throw error
       this.#events.notSaved?.(replica, error)
       return 'later'
     }
     mark('a follower saves records that an unclean election has given up')
-    this.#events.saved?.(replica, offset, discarded.path)
-    this.#discarded = null
+    this.#events.saved?.(replica, offset, quarantineCopy.path)
+    this.#quarantineCopy = null
     return null
   }
 
@@ -305,16 +305,19 @@ export class FollowerFetchState {
     const { replica } = this
     const { log, settings } = replica
     const { epoch, endOffset } = response.divergingEpoch
-    const own = log.endOffsetForEpoch(epoch)
-    const commonEndOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
+    const localEpochEnd = log.endOffsetForEpoch(epoch)
+    const commonEndOffset = Math.min(
+      endOffset,
+      localEpochEnd.endOffset < 0 ? log.logEndOffset : localEpochEnd.endOffset
+    )
     const target = Math.max(commonEndOffset, log.logStartOffset)
     const predatesUncleanElection = this.#predatesUncleanElection
     // The logs may have diverged anywhere below the leader's log start. If this log lacks `epoch`, they may also have
     // diverged below `target`, and a compacted log is reset before a further fetch could show where.
     const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
-    const unfinished = this.#saveDiscarded(isUnknown ? log.logStartOffset : target)
-    if (unfinished !== null) return unfinished
-    // The discarded records may have superseded or deleted earlier ones here, which the leader still has.
+    const pendingStep = this.#saveDiscarded(isUnknown ? log.logStartOffset : target)
+    if (pendingStep !== null) return pendingStep
+    // Compaction may have removed earlier records in favor of the discarded records. The leader still has the former.
     if (
       predatesUncleanElection &&
       (settings.isCompacted || commonEndOffset < target || target <= response.logStartOffset)
@@ -331,7 +334,7 @@ export class FollowerFetchState {
     mark('a follower truncates')
     this.#events.truncated(replica, log.logEndOffset, target)
     replica.truncateTo(target)
-    // No record is left to show that the deleted ones, and with them the producer state, are the leader's.
+    // An empty log cannot prove that its producer state came from the same records as the leader's, so it is reset.
     return predatesUncleanElection && log.logStartOffset === log.logEndOffset
       ? this.#restart(response.logStartOffset)
       : 'fetch'

@@ -13,12 +13,12 @@ import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 
-/** The delay of a response that carries only a new high watermark, so that not every batch causes one. */
+/** The delay of a response that carries only a new high watermark, to avoid an extra response for every batch. */
 const HIGH_WATERMARK_DELAY_MS = 10
 const WAIT_MS_MAX = 30_000
 /** A follower sends no request while a response arrives. Its link is assumed to carry at least this rate. */
 const BYTES_PER_MS_MIN = 16
-const EMPTY = Buffer.alloc(0)
+const NO_RECORDS = Buffer.alloc(0)
 
 type Response = Input<FetchResponse>
 type PartitionResponse = Response['responses'][number]['partitions'][number]
@@ -68,12 +68,12 @@ export class FollowerSession implements FollowerContact {
   readonly #host: SessionHost
   readonly #partitions = new PartitionMap<SessionPartition>()
   /** Partitions with something to send, longest waiting first. */
-  readonly #ready = new Set<SessionPartition>()
-  #delayed: DelayedFetch | null = null
+  readonly #readyPartitions = new Set<SessionPartition>()
+  #delayedFetch: DelayedFetch | null = null
   #isResponding = false
   /** Partitions whose follower does not know the current high watermark or log start. */
-  readonly #behind = new Set<SessionPartition>()
-  #behindTimer: Timer | null = null
+  readonly #stalePartitions = new Set<SessionPartition>()
+  #staleTimer: Timer | null = null
 
   constructor(host: SessionHost, identity: Pick<FollowerSession, 'id' | 'brokerId' | 'brokerEpoch' | 'connectionId'>) {
     this.#host = host
@@ -93,39 +93,39 @@ export class FollowerSession implements FollowerContact {
     for (const { topicId, partitions } of request.topics) {
       for (const requested of partitions) this.#updatePartition(topicId, requested)
     }
-    if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
+    if (this.#readyPartitions.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
     return new Promise(resolve => {
       const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
       const timer = this.#host.clock.after(waitMs, () => this.#completeDelayedFetch())
-      this.#delayed = { request, context, timer, resolve }
+      this.#delayedFetch = { request, context, timer, resolve }
     })
   }
 
   /** The follower has started a new session, or this broker is shutting down. */
   close(): void {
-    this.#behindTimer?.cancel()
+    this.#staleTimer?.cancel()
     for (const partition of this.#partitions.values()) partition.end()
-    this.#ready.clear()
+    this.#readyPartitions.clear()
     this.#completeDelayedFetch()
   }
 
   /** Responds after this event loop turn, so that all its changes share the response. */
   ready(partition: SessionPartition): void {
-    this.#ready.add(partition)
-    if (this.#delayed === null || this.#isResponding) return
+    this.#readyPartitions.add(partition)
+    if (this.#delayedFetch === null || this.#isResponding) return
     this.#isResponding = true
     afterTurn(this.#host.clock, () => {
       this.#isResponding = false
-      if (this.#ready.size > 0) this.#completeDelayedFetch()
+      if (this.#readyPartitions.size > 0) this.#completeDelayedFetch()
     })
   }
 
   /** Sends the new high watermark with the next response, or after HIGH_WATERMARK_DELAY_MS. */
   committed(partition: SessionPartition): void {
-    this.#behind.add(partition)
-    this.#behindTimer ??= this.#host.clock.after(HIGH_WATERMARK_DELAY_MS, () => {
-      this.#addBehind()
-      if (this.#ready.size > 0) this.#completeDelayedFetch()
+    this.#stalePartitions.add(partition)
+    this.#staleTimer ??= this.#host.clock.after(HIGH_WATERMARK_DELAY_MS, () => {
+      this.#markStaleAsReady()
+      if (this.#readyPartitions.size > 0) this.#completeDelayedFetch()
     })
   }
 
@@ -145,11 +145,11 @@ export class FollowerSession implements FollowerContact {
     this.#host.probe.replicated(this.nowMs - sinceMs)
   }
 
-  #addBehind(): void {
-    this.#behindTimer?.cancel()
-    this.#behindTimer = null
-    for (const partition of this.#behind) if (partition.hasUpdates) this.#ready.add(partition)
-    this.#behind.clear()
+  #markStaleAsReady(): void {
+    this.#staleTimer?.cancel()
+    this.#staleTimer = null
+    for (const partition of this.#stalePartitions) if (partition.hasUpdates) this.#readyPartitions.add(partition)
+    this.#stalePartitions.clear()
   }
 
   #updatePartition(topicId: string, requested: FollowedPartition): void {
@@ -158,9 +158,9 @@ export class FollowerSession implements FollowerContact {
       partition = new SessionPartition(this, topicId, requested.partition)
       this.#partitions.set(topicId, requested.partition, partition)
     }
-    this.#ready.delete(partition)
+    this.#readyPartitions.delete(partition)
     const leader = this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
-    if (partition.onRequest(requested, leader)) this.#ready.add(partition)
+    if (partition.onRequest(requested, leader)) this.#readyPartitions.add(partition)
     else if (partition.hasUpdates) this.committed(partition)
   }
 
@@ -169,31 +169,31 @@ export class FollowerSession implements FollowerContact {
     if (partition === undefined) return
     partition.leadership?.inSync?.markStuck(this.brokerId)
     partition.end()
-    this.#ready.delete(partition)
+    this.#readyPartitions.delete(partition)
     this.#partitions.delete(topicId, index)
   }
 
   #completeDelayedFetch(): void {
-    const delayed = this.#delayed
-    if (delayed === null) return
-    this.#delayed = null
-    delayed.timer.cancel()
-    delayed.context.unpark()
-    delayed.resolve(this.#respond(delayed.request, delayed.context))
+    const delayedFetch = this.#delayedFetch
+    if (delayedFetch === null) return
+    this.#delayedFetch = null
+    delayedFetch.timer.cancel()
+    delayedFetch.context.unpark()
+    delayedFetch.resolve(this.#respond(delayedFetch.request, delayedFetch.context))
   }
 
   #respond(request: FetchRequest, context: ResponseContext): Response {
-    this.#addBehind()
+    this.#markStaleAsReady()
     const reads: ReadResult[] = []
     const byTopic = new Map<string, PartitionResponse[]>()
     let leftBytes = request.maxBytes
-    for (const partition of this.#ready) {
+    for (const partition of this.#readyPartitions) {
       // The remaining partitions go first in the next response.
       if (reads.length > 0 && leftBytes <= 0) break
       const bytesAtOnce = Math.max(0, context.bytesAtOnce - request.maxBytes + leftBytes)
       const result = this.#read(partition, { bytesMax: leftBytes, minOneBatch: reads.length === 0, bytesAtOnce })
       if (result === null) continue
-      this.#ready.delete(partition)
+      this.#readyPartitions.delete(partition)
       if (result.read !== null) {
         reads.push(result.read)
         leftBytes -= result.read.bytes
@@ -227,10 +227,10 @@ interface PartitionResult {
 
 type ReadLimits = Required<Pick<ReadOptions, 'bytesMax' | 'minOneBatch' | 'bytesAtOnce'>>
 
-/** A lost range is no evidence that records were superseded, so a gap ends there. */
+/** The end of the compaction gap at `offset`. Records lost from the disk do not count as part of the gap. */
 function gapEndBeforeLoss({ log }: Replica, offset: number): number {
-  const lost = log.lostRanges.find(range => range.untilOffset > offset)
-  return Math.min(gapEnd(log, offset), Math.max(offset, lost?.fromOffset ?? log.logEndOffset))
+  const lostRange = log.lostRanges.find(range => range.untilOffset > offset)
+  return Math.min(gapEnd(log, offset), Math.max(offset, lostRange?.fromOffset ?? log.logEndOffset))
 }
 
 /** The compaction field of a response. Null for partitions that were never compacted. Throws DiskError. */
@@ -359,10 +359,10 @@ class SessionPartition implements LogEndWatcher {
     if (divergingEpoch !== null) {
       const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
       this.#isRequested = false
-      return { response: { ...this.#respond('NONE', EMPTY), divergingEpoch, compaction }, read: null }
+      return { response: { ...this.#respond('NONE', NO_RECORDS), divergingEpoch, compaction }, read: null }
     }
-    const purge = purgeStateOf(leadership.replica)
-    if (!this.#hasRecords) return { response: Object.assign(this.#respond('NONE', EMPTY), purge), read: null }
+    const purgeState = purgeStateOf(leadership.replica)
+    if (!this.#hasRecords) return { response: Object.assign(this.#respond('NONE', NO_RECORDS), purgeState), read: null }
     const { replica } = leadership
     // The records were deleted while they waited for space in a response.
     if (requested.fetchOffset < replica.sharedLogStart)
@@ -378,12 +378,12 @@ class SessionPartition implements LogEndWatcher {
     this.#sentOffset = requested.fetchOffset
     this.sentBytes = read.bytes
     this.#isRequested = false
-    return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
+    return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purgeState), read }
   }
 
   errorResponse(error: ErrorName): PartitionResponse {
     this.#isRequested = false
-    return this.#respond(error, EMPTY)
+    return this.#respond(error, NO_RECORDS)
   }
 
   get #hasRecords(): boolean {

@@ -6,7 +6,7 @@ import type { Connection } from '@streambus/wire-client'
 import { FetchResponseReader } from './fetch-response-reader.ts'
 import type { LeaderLink } from './fetcher.ts'
 
-const CLOSED = 'the link to the leader is closed'
+const CLOSED_MESSAGE = 'the link to the leader is closed'
 const CONNECT_TIMEOUT_MS = 1_000
 /** A large response takes minutes on a slow link. The Fetcher closes a link on which nothing arrives. */
 const FETCH_OPTIONS = { timeoutMs: 3_600_000 }
@@ -38,29 +38,29 @@ export class TcpLeaderLink implements LeaderLink {
 
   async fetch(request: Input<FetchRequest>): Promise<FetchResponse> {
     this.#connection ??= this.#connect()
-    const opening = this.#connection
+    const connectionPromise = this.#connection
     try {
-      const connection = await opening
-      // The request would replace the session of the link that has taken over.
-      if (this.#isClosed) throw new Error(CLOSED)
+      const connection = await connectionPromise
+      // A request on a closed link would replace the fetch session of the newer link.
+      if (this.#isClosed) throw new Error(CLOSED_MESSAGE)
       return await connection.send(fetchApi, request, FETCH_OPTIONS)
     } catch (error) {
       // The next fetch opens a new connection, and with it a new fetch session.
-      if (this.#connection === opening) this.#connection = null
-      destroy(opening)
+      if (this.#connection === connectionPromise) this.#connection = null
+      destroyWhenOpen(connectionPromise)
       throw error
     }
   }
 
   close(): void {
     this.#isClosed = true
-    if (this.#connection !== null) destroy(this.#connection)
+    if (this.#connection !== null) destroyWhenOpen(this.#connection)
     this.#connection = null
   }
 
   async #connect(): Promise<Connection> {
     const { clock } = this.#options
-    if (this.#isClosed) throw new Error(CLOSED)
+    if (this.#isClosed) throw new Error(CLOSED_MESSAGE)
     const address = { host: 'leader', port: 0 }
     // Loaded by the first fetch, because a single broker needs no client.
     const client = await import('@streambus/wire-client')
@@ -82,8 +82,8 @@ export class TcpLeaderLink implements LeaderLink {
   }
 }
 
-function destroy(opening: Promise<Connection>): void {
-  opening.then(
+function destroyWhenOpen(connectionPromise: Promise<Connection>): void {
+  connectionPromise.then(
     connection => connection.destroy(),
     () => {}
   )

@@ -4,9 +4,9 @@ import type { Clock } from '@streambus/base'
 export class ReassignmentThrottle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bytesPerSecond: () => number
-  /** Bytes received beyond the rate, as of `#settledMs`. Kept in bytes, so that a new rate applies at once. */
+  /** Bytes received beyond the rate, as of `#updatedMs`. Kept in bytes, so that a new rate applies at once. */
   #debtBytes = 0
-  #settledMs = 0
+  #updatedMs = 0
   #rate = Number.POSITIVE_INFINITY
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: () => number) {
@@ -16,32 +16,30 @@ export class ReassignmentThrottle {
 
   /** Records received bytes. */
   spend(byteCount: number): void {
-    this.#settle()
+    this.#updateDebt()
     this.#debtBytes += byteCount
   }
 
   /** How long to delay the next fetch at the current rate, rounded down to milliseconds. */
   get waitMs(): number {
-    this.#settle()
+    this.#updateDebt()
     return Math.floor((this.#debtBytes * 1_000) / this.#rate)
   }
 
-  #settle(): void {
+  #updateDebt(): void {
     const nowMs = this.#clock.monotonicMs()
     const isUnlimited = this.#rate >= Number.MAX_SAFE_INTEGER
-    const repaid = isUnlimited ? this.#debtBytes : ((nowMs - this.#settledMs) * this.#rate) / 1_000
-    this.#debtBytes = Math.max(0, this.#debtBytes - repaid)
-    this.#settledMs = nowMs
+    const repaidBytes = isUnlimited ? this.#debtBytes : ((nowMs - this.#updatedMs) * this.#rate) / 1_000
+    this.#debtBytes = Math.max(0, this.#debtBytes - repaidBytes)
+    this.#updatedMs = nowMs
     this.#rate = this.#bytesPerSecond()
   }
 }
 
-/**
- * How long the records of these replicas may occupy the connection in one response. A write can wait for two responses.
- */
-const TRANSFER_MS = 100
+/** How long reassignment traffic may occupy the connection in one response. A write can wait for two responses. */
+const TARGET_TRANSFER_MS = 100
 /** The initial and lowest fetch size. The leader sends a larger batch if it is the first of its response. */
-const BYTES_MIN = 16 * 1024
+const FETCH_BYTES_MIN = 16 * 1024
 /** How much of the measured rate is kept after a slower response. */
 const RATE_DECAY = 0.9
 
@@ -50,12 +48,12 @@ const RATE_DECAY = 0.9
  * order, so a large one delays the writes of every ISR member on the same connection.
  */
 export class CatchUpLimit {
-  #partitionBytes = BYTES_MIN
-  /** The shortest response time so far. Smaller responses would not save it. */
+  #partitionBytes = FETCH_BYTES_MIN
+  /** The shortest response time so far. It estimates the latency that does not depend on the response size. */
   #roundTripMs = Number.POSITIVE_INFINITY
   #bytesPerMs = 0
   #lastResponseMs = Number.NEGATIVE_INFINITY
-  /** The record bytes in the current response: all, those of lagging replicas, and the most for one such replica. */
+  /** The current response's record bytes: in total, for lagging replicas, and for the largest lagging replica. */
   #totalBytes = 0
   #laggingBytes = 0
   #largestBytes = 0
@@ -83,8 +81,8 @@ export class CatchUpLimit {
       const transferMs = receivedMs - Math.max(sentMs + this.#roundTripMs, this.#lastResponseMs)
       // Latency only ever makes a connection look slower than it is, so the best recent rate counts.
       this.#bytesPerMs = Math.max(this.#totalBytes / Math.max(1, transferMs), RATE_DECAY * this.#bytesPerMs)
-      const fittingBytes = Math.floor((this.#bytesPerMs * TRANSFER_MS * this.#largestBytes) / this.#laggingBytes)
-      this.#partitionBytes = Math.max(BYTES_MIN, Math.min(fittingBytes, 2 * this.#partitionBytes))
+      const fittingBytes = Math.floor((this.#bytesPerMs * TARGET_TRANSFER_MS * this.#largestBytes) / this.#laggingBytes)
+      this.#partitionBytes = Math.max(FETCH_BYTES_MIN, Math.min(fittingBytes, 2 * this.#partitionBytes))
     }
     this.#lastResponseMs = receivedMs
     this.#totalBytes = 0

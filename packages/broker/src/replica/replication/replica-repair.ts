@@ -24,7 +24,7 @@ export interface ReplicaRepairOptions {
 /** Executes the steps that `nextRepairStep` decides. */
 export class ReplicaRepair {
   readonly #options: ReplicaRepairOptions
-  readonly #found = new WeakSet<Replica>()
+  readonly #reportedReplicas = new WeakSet<Replica>()
   /** The earliest time of each partition's next request to the controller. */
   readonly #retryAtMs = new Map<string, number>()
 
@@ -35,10 +35,10 @@ export class ReplicaRepair {
   /** Called a few times a second. */
   tick(): void {
     const { partitions, follow, comparesLogs } = this.#options
-    for (const corrupt of partitions.corruptPartitions()) {
-      const { replica, image, step } = corrupt
+    for (const partition of partitions.corruptPartitions()) {
+      const { replica, image, step } = partition
       if (replica !== null) this.#report(replica)
-      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(corrupt)
+      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(partition)
       if (step !== 'withdraw' || replica === null) continue
       mark('a corrupt follower withdraws')
       replica.beginWithdrawal()
@@ -48,8 +48,8 @@ export class ReplicaRepair {
   }
 
   #report(replica: Replica): void {
-    if (replica.corruption === null || this.#found.has(replica)) return
-    this.#found.add(replica)
+    if (replica.corruption === null || this.#reportedReplicas.has(replica)) return
+    this.#reportedReplicas.add(replica)
     this.#options.onFound(replica, replica.hasOtherIsrMember)
   }
 

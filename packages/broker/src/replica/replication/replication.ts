@@ -23,9 +23,9 @@ import { StuckLeaders } from './stuck-leaders.ts'
 const TICK_MS = 250
 
 /** The maximum lag of a follower whose disk is full, which cannot catch up. */
-const FULL_LAG_MS_MAX = 500
+const DISK_FULL_LAG_MS_MAX = 500
 
-/** What replication needs of the cluster. */
+/** The cluster services that replication depends on. */
 export interface ReplicationCluster extends Pick<IsrHost, 'isEligible' | 'alterIsr' | 'isUpToDate'> {
   /** This broker's epoch; −1 before it has registered. */
   brokerEpoch(): number
@@ -60,19 +60,19 @@ export interface ReplicationOptions {
 }
 
 export interface ReplicationLimits {
-  /** [replica.lag.time.max.ms] */
+  /** A follower that lags for longer is removed from the ISR (replica.lag.time.max.ms). */
   readonly lagMsMax: number
   /** A follower that has not fetched for this long is removed from the ISR. */
   readonly sessionTimeoutMs: number
-  /** [replica.fetch.response.max.bytes] */
+  /** The size limit of a follower's Fetch response (replica.fetch.response.max.bytes). */
   readonly responseBytesMax: number
-  /** [replica.fetch.max.bytes] */
+  /** The size limit per partition in a follower's Fetch response (replica.fetch.max.bytes). */
   readonly partitionBytesMax: number
   /** The rate limit for reassignments to this broker [follower.replication.throttled.rate]. Default: none. */
   readonly reassignmentBytesPerSecond?: number
-  /** [log.cleaner.replica.wait.max.ms] Default, or −1: no limit. */
+  /** How long compaction waits for an absent follower (log.cleaner.replica.wait.max.ms). Default or −1: forever. */
   readonly purgeWaitMsMax?: number
-  /** [log.scrub.interval.ms] Default: no limit. */
+  /** The time within which every replica should be verified (log.scrub.interval.ms). Default: no limit. */
   readonly scrubPassMs?: number
 }
 
@@ -86,9 +86,9 @@ export class Replication implements ReplicationHost {
   #partitions: ReplicaManager | null = null
   /** The fetchers, by the broker id of their leader. */
   readonly #fetchers = new Map<number, Fetcher>()
-  readonly #followed = new Map<Replica, FollowerFetchState>()
+  readonly #fetchStates = new Map<Replica, FollowerFetchState>()
   readonly #throttle: ReassignmentThrottle
-  readonly #pauses: PauseDetector
+  readonly #pauseDetector: PauseDetector
   #sessions: FollowerSessions | null = null
   #scrub: Scrub | null = null
   #timer: Timer | null = null
@@ -98,7 +98,7 @@ export class Replication implements ReplicationHost {
     this.nodeId = options.nodeId
     this.clock = options.clock
     this.probe = options.probe
-    this.#pauses = new PauseDetector(options.clock)
+    this.#pauseDetector = new PauseDetector(options.clock)
     const reassignmentBytesPerSecond = (): number =>
       options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
     this.#throttle = new ReassignmentThrottle(options.clock, reassignmentBytesPerSecond)
@@ -127,28 +127,28 @@ export class Replication implements ReplicationHost {
     })
     const passMs = (): number | undefined => this.#options.limits().scrubPassMs
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
-    const diskFull =
+    const diskFullReporter =
       cluster.disks === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.disks })
     // Computed once per tick, because it looks at each partition of a follower that has stopped fetching.
-    const fetching = new Map<number, boolean>()
-    const stuck = new StuckLeaders({
+    const fetchingByBroker = new Map<number, boolean>()
+    const stuckLeaders = new StuckLeaders({
       clock,
       isLive: brokerId => cluster.isLive?.(brokerId) === true,
       isFetching: brokerId => {
-        if (!fetching.has(brokerId)) fetching.set(brokerId, this.#isFetching(brokerId))
-        return fetching.get(brokerId) === true
+        if (!fetchingByBroker.has(brokerId)) fetchingByBroker.set(brokerId, this.#isFetching(brokerId))
+        return fetchingByBroker.get(brokerId) === true
       },
       onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
     })
     const tick = (): void => {
-      this.#pauses.tick()
-      fetching.clear()
+      this.#pauseDetector.tick()
+      fetchingByBroker.clear()
       for (const leadership of partitions.leaderships()) {
         leadership.checkFollowers()
-        stuck.check(leadership)
+        stuckLeaders.check(leadership)
       }
       repair.tick()
-      diskFull?.tick()
+      diskFullReporter?.tick()
       this.#scrub?.tick()
       this.#timer = clock.after(TICK_MS, tick)
     }
@@ -157,7 +157,7 @@ export class Replication implements ReplicationHost {
 
   #isFetching(brokerId: number): boolean {
     const sinceMs = this.clock.monotonicMs() - this.sessionTimeoutMs()
-    return this.#pauses.sinceMs >= sinceMs || this.#sessions?.isActiveSince(brokerId, sinceMs) === true
+    return this.#pauseDetector.sinceMs >= sinceMs || this.#sessions?.isActiveSince(brokerId, sinceMs) === true
   }
 
   /** Stops fetching and serving followers. */
@@ -168,8 +168,8 @@ export class Replication implements ReplicationHost {
     this.#sessions = null
     for (const fetcher of this.#fetchers.values()) fetcher.close()
     this.#fetchers.clear()
-    for (const fetchState of this.#followed.values()) fetchState.end()
-    this.#followed.clear()
+    for (const fetchState of this.#fetchStates.values()) fetchState.end()
+    this.#fetchStates.clear()
   }
 
   /** Serves a follower whose identity the caller has verified. Null: this broker is shutting down. */
@@ -201,29 +201,32 @@ export class Replication implements ReplicationHost {
     const byPeer = new Map<number, { lagMessages: number; lagMs: number }>()
     for (const leadership of this.#partitions?.leaderships() ?? []) {
       for (const { brokerId, messages, ms } of leadership.followerLags()) {
-        const worst = byPeer.get(brokerId) ?? { lagMessages: 0, lagMs: 0 }
+        const maxLag = byPeer.get(brokerId) ?? { lagMessages: 0, lagMs: 0 }
         byPeer.set(brokerId, {
-          lagMessages: Math.max(worst.lagMessages, messages),
-          lagMs: Math.max(worst.lagMs, ms)
+          lagMessages: Math.max(maxLag.lagMessages, messages),
+          lagMs: Math.max(maxLag.lagMs, ms)
         })
       }
     }
     return [...byPeer].map(([peer, lag]) => ({ peer, ...lag }))
   }
 
-  lastPauseEndMs = (): number => this.#pauses.sinceMs
+  lastPauseEndMs = (): number => this.#pauseDetector.sinceMs
 
   /** Producers wait for the ISR, so a follower with a full disk is removed quickly, unless the leader's is full too. */
   lagMsMax = (brokerId: number): number => {
     const { cluster, nodeId, limits } = this.#options
     const { lagMsMax } = limits()
     const isStuck = cluster.disks?.isFull(brokerId) === true && !cluster.disks.isFull(nodeId)
-    return isStuck ? Math.min(FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
+    return isStuck ? Math.min(DISK_FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
   }
 
   sessionTimeoutMs = (): number => this.#options.limits().sessionTimeoutMs
 
-  /** No limit while a broker that is down may run a release that would not resync after a purge. */
+  /**
+   * How long compaction waits for an absent follower. Unlimited while a broker may run an older release, which would
+   * not resync after missing tombstones.
+   */
   purgeWaitMsMax = (): number => {
     const { cluster, limits } = this.#options
     const { purgeWaitMsMax = -1 } = limits()
@@ -239,34 +242,34 @@ export class Replication implements ReplicationHost {
   isUpToDate = (): Promise<boolean> => this.#options.cluster.isUpToDate()
 
   follow(replica: Replica, leader: number, leaderEpoch: number): void {
-    const existing = this.#followed.get(replica)
-    const isSame = existing?.leader === leader && existing.leaderEpoch === leaderEpoch
-    if (isSame && existing.isWithdrawn === (replica.repairState !== 'fetching')) return
-    // Before the old FollowerFetchState ends, so that a connection to the same leader stays open.
+    const oldState = this.#fetchStates.get(replica)
+    const isSameLeader = oldState?.leader === leader && oldState.leaderEpoch === leaderEpoch
+    if (isSameLeader && oldState.isWithdrawn === (replica.repairState !== 'fetching')) return
+    // Get the fetcher before the old fetch state ends, so that a connection to the same leader stays open.
     const fetcher = this.#fetcherOf(leader)
-    this.#end(existing)
-    const onDurable = (durable: FollowerFetchState): void => fetcher.durable(durable)
+    this.#stopFollowing(oldState)
+    const onDurable = (state: FollowerFetchState): void => fetcher.durable(state)
     const fetchState = new FollowerFetchState(replica, { leader, leaderEpoch, events: this.#events, onDurable })
-    this.#followed.set(replica, fetchState)
+    this.#fetchStates.set(replica, fetchState)
     fetcher.add(fetchState)
-    if (existing !== undefined) this.#closeIdle(existing.leader)
+    if (oldState !== undefined) this.#closeFetcherIfIdle(oldState.leader)
   }
 
   unfollow(replica: Replica): void {
-    const fetchState = this.#followed.get(replica)
+    const fetchState = this.#fetchStates.get(replica)
     if (fetchState === undefined) return
-    this.#end(fetchState)
-    this.#closeIdle(fetchState.leader)
+    this.#stopFollowing(fetchState)
+    this.#closeFetcherIfIdle(fetchState.leader)
   }
 
-  #end(fetchState: FollowerFetchState | undefined): void {
+  #stopFollowing(fetchState: FollowerFetchState | undefined): void {
     if (fetchState === undefined) return
     fetchState.end()
-    this.#followed.delete(fetchState.replica)
+    this.#fetchStates.delete(fetchState.replica)
     this.#fetchers.get(fetchState.leader)?.remove(fetchState)
   }
 
-  #closeIdle(leader: number): void {
+  #closeFetcherIfIdle(leader: number): void {
     const fetcher = this.#fetchers.get(leader)
     if (fetcher?.size !== 0) return
     fetcher.close()
@@ -274,8 +277,8 @@ export class Replication implements ReplicationHost {
   }
 
   #fetcherOf(leader: number): Fetcher {
-    const existing = this.#fetchers.get(leader)
-    if (existing !== undefined) return existing
+    const existingFetcher = this.#fetchers.get(leader)
+    if (existingFetcher !== undefined) return existingFetcher
     const { nodeId, clock, cluster, probe, limits } = this.#options
     const fetcher = new Fetcher({
       clock,

@@ -3,12 +3,12 @@ import type { Clock, Timer } from '@streambus/base'
 import type { Replica } from '../replica.ts'
 import type { ScrubProbe } from '../replication-probe.ts'
 
-/** A step reads this much, or one larger batch, and has a turn of the event loop to itself. */
+/** The bytes that one step verifies, unless a single batch is larger. Each step runs in its own event loop turn. */
 const STEP_BYTES = 256 * 1024
-/** Reads block the event loop. On a slow disk the pass becomes overdue instead of taking more of its time. */
+/** The maximum fraction of event loop time for scrubbing. On a slow disk, the pass becomes overdue instead. */
 const BUSY_FRACTION_MAX = 0.1
 /** How often the remaining work is measured again, because logs grow and shrink. */
-const ESTIMATE_MS = 60_000
+const ESTIMATE_INTERVAL_MS = 60_000
 /** A pass is planned to end a little early, because its estimate is not exact. */
 const PLANNED_FRACTION = 0.95
 
@@ -44,16 +44,16 @@ export class Scrub {
     this.stop()
     const nowMs = clock.monotonicMs()
     const pass = (this.#pass ??= new Pass(this.#replicas(), nowMs))
-    const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
+    const intervalMs = passMs() ?? Number.POSITIVE_INFINITY
     const elapsedMs = nowMs - pass.startedMs
     const stepsLeft = pass.stepsLeft(nowMs)
-    const ticksLeft = Math.max(1, (lengthMs * PLANNED_FRACTION - elapsedMs) / tickMs)
-    probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - lengthMs))
+    const ticksLeft = Math.max(1, (intervalMs * PLANNED_FRACTION - elapsedMs) / tickMs)
+    probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - intervalMs))
     this.#creditMs = Math.min(this.#creditMs, 0) + tickMs * BUSY_FRACTION_MAX
     this.#run(pass, Math.ceil(stepsLeft / ticksLeft))
   }
 
-  /** Cancels the steps that are left of this tick. */
+  /** Cancels the remaining steps of the current tick. */
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null
@@ -73,15 +73,16 @@ export class Scrub {
   }
 
   /**
-   * A sole replica could not be repaired. Progress is not stored, so the first replica depends on the time of day:
-   * otherwise a broker that restarts often would never reach the last ones.
+   * The replicas to verify. Unreplicated partitions are skipped, because they could not be repaired. Progress is not
+   * stored, so the first replica depends on the time of day: otherwise a broker that restarts often would never reach
+   * the last ones.
    */
   #replicas(): ScrubbedReplica[] {
     const { clock, partitions, passMs } = this.#options
     const replicas = Array.from(partitions.all()).filter(({ isSoleReplica }) => !isSoleReplica)
-    const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
-    const first = Math.floor(((clock.wallMs() % lengthMs) / lengthMs) * replicas.length)
-    return [...replicas.slice(first), ...replicas.slice(0, first)]
+    const intervalMs = passMs() ?? Number.POSITIVE_INFINITY
+    const firstIndex = Math.floor(((clock.wallMs() % intervalMs) / intervalMs) * replicas.length)
+    return [...replicas.slice(firstIndex), ...replicas.slice(0, firstIndex)]
   }
 }
 
@@ -92,13 +93,13 @@ class Pass {
   readonly #replicas: readonly ScrubbedReplica[]
   readonly #steps: Generator<number, void>
   /** The position of the current replica, and `stepCount` when it was begun. */
-  #current = { index: 0, stepCount: 0 }
+  #cursor = { index: 0, stepCount: 0 }
   #estimate = { stepCount: 0, atMs: Number.NEGATIVE_INFINITY }
 
   constructor(replicas: readonly ScrubbedReplica[], nowMs: number) {
     this.#replicas = replicas
     this.startedMs = nowMs
-    this.#steps = this.#all()
+    this.#steps = this.#verifyAll()
   }
 
   /** The bytes that the step has verified; null: the pass is complete. */
@@ -108,9 +109,9 @@ class Pass {
 
   /** Estimates the number of remaining steps; at least 1. */
   stepsLeft(nowMs: number): number {
-    if (nowMs - this.#estimate.atMs >= ESTIMATE_MS) {
-      let { stepCount } = this.#current
-      for (const { isClosed, log } of this.#replicas.slice(this.#current.index)) {
+    if (nowMs - this.#estimate.atMs >= ESTIMATE_INTERVAL_MS) {
+      let { stepCount } = this.#cursor
+      for (const { isClosed, log } of this.#replicas.slice(this.#cursor.index)) {
         if (!isClosed) stepCount += Math.floor(log.sizeBytes / STEP_BYTES) + log.segmentCount + 1
       }
       this.#estimate = { stepCount, atMs: nowMs }
@@ -118,9 +119,9 @@ class Pass {
     return Math.max(1, this.#estimate.stepCount - this.stepCount)
   }
 
-  *#all(): Generator<number, void> {
+  *#verifyAll(): Generator<number, void> {
     for (const [index, replica] of this.#replicas.entries()) {
-      this.#current = { index, stepCount: this.stepCount }
+      this.#cursor = { index, stepCount: this.stepCount }
       const { log } = replica
       const checks = log.checkAll(STEP_BYTES)
       for (let isDone = false; !isDone && !replica.isClosed && !replica.isSoleReplica && replica.log === log; ) {
@@ -129,10 +130,10 @@ class Pass {
           yield 0
           continue
         }
-        const next = checks.next()
-        isDone = next.done === true
+        const result = checks.next()
+        isDone = result.done === true
         this.stepCount++
-        yield next.value ?? 0
+        yield result.value ?? 0
       }
     }
   }

@@ -3,7 +3,7 @@ import { type Clock, mark } from '@streambus/base'
 import type { IsrTracker } from '../isr-tracker.ts'
 import type { Leadership } from '../leadership.ts'
 
-/** A partition may be stuck for this long. The wait doubles while no other leader commits anything either. */
+/** How long a stuck leader waits before it resigns. The wait doubles while no other leader commits anything. */
 const WAIT_MS = { first: 2_000, max: 60_000 }
 
 export interface StuckLeadersOptions {
@@ -17,9 +17,9 @@ export interface StuckLeadersOptions {
 
 export class StuckLeaders {
   readonly #options: StuckLeadersOptions
-  readonly #sinceMs = new WeakMap<Leadership, number>()
+  readonly #stuckSinceMs = new WeakMap<Leadership, number>()
   /** When this broker last gave up a replica's leadership: its high watermark, and how long it had waited. */
-  readonly #yielded = new WeakMap<object, { readonly highWatermark: number; readonly waitMs: number }>()
+  readonly #lastResignations = new WeakMap<object, { readonly highWatermark: number; readonly waitMs: number }>()
 
   constructor(options: StuckLeadersOptions) {
     this.#options = options
@@ -29,19 +29,19 @@ export class StuckLeaders {
   check(leadership: Leadership): void {
     const { inSync, replica } = leadership
     const reason = inSync === null ? null : this.#reason(leadership, inSync)
-    if (inSync === null || reason === null) return void this.#sinceMs.delete(leadership)
+    if (inSync === null || reason === null) return void this.#stuckSinceMs.delete(leadership)
     const nowMs = this.#options.clock.monotonicMs()
-    const sinceMs = this.#sinceMs.get(leadership) ?? nowMs
-    this.#sinceMs.set(leadership, sinceMs)
-    const last = this.#yielded.get(replica)
+    const sinceMs = this.#stuckSinceMs.get(leadership) ?? nowMs
+    this.#stuckSinceMs.set(leadership, sinceMs)
+    const lastResignation = this.#lastResignations.get(replica)
     const { highWatermark } = replica
-    const isRepeated = last?.highWatermark === highWatermark
-    const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
+    const isRepeated = lastResignation?.highWatermark === highWatermark
+    const waitMs = isRepeated ? Math.min(2 * lastResignation.waitMs, WAIT_MS.max) : WAIT_MS.first
     // A stalled disk needs no further wait, because it counts as stalled only after seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
-    this.#yielded.set(replica, { highWatermark, waitMs })
-    this.#sinceMs.delete(leadership)
+    this.#lastResignations.set(replica, { highWatermark, waitMs })
+    this.#stuckSinceMs.delete(leadership)
     this.#options.onYield(leadership, reason)
     inSync.yieldLeadership()
   }

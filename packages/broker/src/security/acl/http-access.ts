@@ -26,8 +26,8 @@ const REGISTRY_OPERATIONS = [
   'ALTER_CONFIGS'
 ] as const
 /** No subject name contains NUL, so a prefix followed by NUL represents the names that match no longer prefix. */
-const NO_NAME = '\0'
-const UNKNOWN: Decision = { isAllowed: false, reason: 'no-match', rule: null }
+const UNMATCHED_SUFFIX = '\0'
+const DEFAULT_DENIAL: Decision = { isAllowed: false, reason: 'no-match', rule: null }
 
 type Grant = [name: string, operations: readonly string[]]
 
@@ -58,7 +58,7 @@ export interface HttpPolicy {
 export class CallerAccess implements HttpAccess {
   readonly #policy: HttpPolicy
   readonly #session: Session
-  #rights: { readonly version: number; readonly table: RegistryPermissions } | null = null
+  #permissions: { readonly version: number; readonly table: RegistryPermissions } | null = null
 
   constructor(policy: HttpPolicy, caller: RequestOrigin, listener: string) {
     this.#policy = policy
@@ -78,36 +78,36 @@ export class CallerAccess implements HttpAccess {
   registryRights(): RegistryPermissions {
     const rules = this.#policy.current()?.rules
     const version = rules?.version ?? -1
-    if (this.#rights?.version !== version) this.#rights = { version, table: this.#tabulate(rules) }
-    return this.#rights.table
+    if (this.#permissions?.version !== version) this.#permissions = { version, table: this.#computePermissions(rules) }
+    return this.#permissions.table
   }
 
   /** A subject's literal name or else its longest prefix determines all ACLs that match it. */
-  #tabulate(rules: RuleSet | undefined): RegistryPermissions {
+  #computePermissions(rules: RuleSet | undefined): RegistryPermissions {
     const operationsOn = (type: ResourceType, name: string): readonly string[] =>
       REGISTRY_OPERATIONS.filter(operation => this.wouldAllow(operation, type, name))
-    const all = Array.from(rules?.ofType('SUBJECT') ?? [], ({ rule }) => rule)
+    const subjectRules = Array.from(rules?.ofType('SUBJECT') ?? [], ({ rule }) => rule)
     const namesOf = (patternType: string): string[] => [
-      ...new Set(all.filter(rule => rule.patternType === patternType).map(rule => rule.resourceName))
+      ...new Set(subjectRules.filter(rule => rule.patternType === patternType).map(rule => rule.resourceName))
     ]
-    const prefixes: Grant[] = [['', operationsOn('SUBJECT', NO_NAME)]]
-    // Patterns of other principals mostly change nothing for this one.
-    const differs = ([name, operations]: Grant): boolean =>
+    const prefixes: Grant[] = [['', operationsOn('SUBJECT', UNMATCHED_SUFFIX)]]
+    // Omit a grant that equals the grant of its longest prefix, as is usual for the ACLs of other principals.
+    const differsFromPrefix = ([name, operations]: Grant): boolean =>
       prefixes.find(([prefix]) => name.startsWith(prefix))?.[1].join() !== operations.join()
     for (const prefix of namesOf('PREFIXED').sort((a, b) => a.length - b.length)) {
-      const grant: Grant = [prefix, operationsOn('SUBJECT', prefix + NO_NAME)]
-      if (differs(grant)) prefixes.unshift(grant)
+      const grant: Grant = [prefix, operationsOn('SUBJECT', prefix + UNMATCHED_SUFFIX)]
+      if (differsFromPrefix(grant)) prefixes.unshift(grant)
     }
     const literals = namesOf('LITERAL')
       .filter(name => name !== WILDCARD)
       .map((name): Grant => [name, operationsOn('SUBJECT', name)])
-    return { cluster: operationsOn('CLUSTER', CLUSTER_NAME), literals: literals.filter(differs), prefixes }
+    return { cluster: operationsOn('CLUSTER', CLUSTER_NAME), literals: literals.filter(differsFromPrefix), prefixes }
   }
 
   #decide(operation: Operation, type: ResourceType, name: string): Decision {
     const { current, superUsers, requiresAllow } = this.#policy
     const authorizer = current()?.authorizer
-    if (authorizer === undefined) return { ...UNKNOWN, isAllowed: superUsers.has(this.#session.principal) }
+    if (authorizer === undefined) return { ...DEFAULT_DENIAL, isAllowed: superUsers.has(this.#session.principal) }
     const decision = authorizer.decide(this.#session, operation, { type, name })
     return requiresAllow || decision.rule !== null ? decision : { ...decision, isAllowed: true }
   }

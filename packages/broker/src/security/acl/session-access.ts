@@ -24,8 +24,8 @@ export class SessionAccess implements Access {
   readonly #authorizer: Authorizer
   readonly #session: Session
   readonly #probe: AccessProbe
-  readonly #cached = new Map<ResourceType, Map<Operation, Map<string, AuthorizationResult>>>()
-  #count = 0
+  readonly #decisionCache = new Map<ResourceType, Map<Operation, Map<string, AuthorizationResult>>>()
+  #decisionCount = 0
   #version: number
   #principal: string
 
@@ -57,31 +57,31 @@ export class SessionAccess implements Access {
 
   #authorize(operation: Operation, type: ResourceType, name: string): AuthorizationResult {
     if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#clearCache()
-    const names = this.#namesOf(operation, type)
-    const cached = names.get(name)
-    if (cached !== undefined) return cached
-    if (this.#count >= DECISIONS_MAX) {
+    const resultsByName = this.#resultsFor(operation, type)
+    const cachedResult = resultsByName.get(name)
+    if (cachedResult !== undefined) return cachedResult
+    if (this.#decisionCount >= DECISIONS_MAX) {
       this.#clearCache()
       return this.#authorize(operation, type, name)
     }
     const decision = this.#authorizer.decide(this.#session, operation, { type, name })
     const result = { session: this.#session, operation, type, name, decision }
-    names.set(name, result)
-    this.#count++
+    resultsByName.set(name, result)
+    this.#decisionCount++
     return result
   }
 
-  #namesOf(operation: Operation, type: ResourceType): Map<string, AuthorizationResult> {
-    let operations = this.#cached.get(type)
-    if (operations === undefined) this.#cached.set(type, (operations = new Map()))
-    let names = operations.get(operation)
-    if (names === undefined) operations.set(operation, (names = new Map()))
-    return names
+  #resultsFor(operation: Operation, type: ResourceType): Map<string, AuthorizationResult> {
+    let operations = this.#decisionCache.get(type)
+    if (operations === undefined) this.#decisionCache.set(type, (operations = new Map()))
+    let resultsByName = operations.get(operation)
+    if (resultsByName === undefined) operations.set(operation, (resultsByName = new Map()))
+    return resultsByName
   }
 
   #clearCache(): void {
-    this.#cached.clear()
-    this.#count = 0
+    this.#decisionCache.clear()
+    this.#decisionCount = 0
     this.#version = this.#authorizer.version
     this.#principal = this.#session.principal
   }

@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError, type DiskFile, parentOf, type Timer }
 import { type AuditFields, claimedHash, NO_HASH, seal } from './chain.ts'
 
 /** The delay before an fsync. One fsync per event would make denied requests expensive for the broker. */
-const SYNC_MS = 1_000
+const FSYNC_DELAY_MS = 1_000
 /** After a failure the file is tried again at most this often. */
 const RETRY_MS = 1_000
 /** Bytes read from the end of a file to find its last line; more are read if they contain none. */
@@ -35,11 +35,11 @@ export class AuditLog {
   readonly #options: AuditLogOptions
   #file: DiskFile | null = null
   #sizeBytes = 0
-  #hash = NO_HASH
+  #lastHash = NO_HASH
   #sequence = 0
   #lostCount = 0
-  #retryMs = Number.NEGATIVE_INFINITY
-  #sync: Timer | null = null
+  #retryAtMs = Number.NEGATIVE_INFINITY
+  #fsyncTimer: Timer | null = null
 
   /** Throws DiskError when the file cannot be written: a broker that should keep an audit log must not start then. */
   constructor(options: AuditLogOptions) {
@@ -55,7 +55,7 @@ export class AuditLog {
     const { clock, probe } = this.#options
     try {
       if (this.#file === null) {
-        if (clock.monotonicMs() < this.#retryMs) return this.#dropEvent()
+        if (clock.monotonicMs() < this.#retryAtMs) return this.#dropEvent()
         this.#open()
       }
       if (this.#lostCount > 0) this.#append('events_lost', { count: this.#lostCount })
@@ -66,7 +66,7 @@ export class AuditLog {
       if (!(error instanceof DiskError)) throw error
       probe.failed(error)
       this.#close()
-      this.#retryMs = clock.monotonicMs() + RETRY_MS
+      this.#retryAtMs = clock.monotonicMs() + RETRY_MS
       this.#dropEvent()
     }
   }
@@ -87,8 +87,8 @@ export class AuditLog {
   }
 
   #close(): void {
-    this.#sync?.cancel()
-    this.#sync = null
+    this.#fsyncTimer?.cancel()
+    this.#fsyncTimer = null
     this.#file?.close()
     this.#file = null
   }
@@ -96,10 +96,10 @@ export class AuditLog {
   /** Opens the file and continues its hash chain. Truncates a last line that a crash left incomplete. */
   #open(): void {
     const { disk, path } = this.#options
-    const next = `${path}${NEXT_SUFFIX}`
+    const nextPath = `${path}${NEXT_SUFFIX}`
     const fileExists = disk.exists(path)
     // The broker crashed between the two renames of a rotation.
-    if (!fileExists && disk.exists(next)) disk.rename(next, path)
+    if (!fileExists && disk.exists(nextPath)) disk.rename(nextPath, path)
     const file = disk.open(path, { create: true })
     this.#file = file
     if (!fileExists) disk.syncDirectory(parentOf(path))
@@ -108,24 +108,24 @@ export class AuditLog {
     if (tornBytes > 0) file.truncate(validBytes)
     this.#sizeBytes = validBytes
     if (lastLine !== null) {
-      this.#hash = claimedHash(lastLine) ?? NO_HASH
+      this.#lastHash = claimedHash(lastLine) ?? NO_HASH
       this.#sequence = sequenceOf(lastLine)
     }
-    this.#append('log_opened', { previous_hash: this.#hash, torn_bytes: tornBytes })
+    this.#append('log_opened', { previous_hash: this.#lastHash, torn_bytes: tornBytes })
   }
 
   #append(event: string, fields: AuditFields): void {
     const { clock, bytesMax } = this.#options
     if (this.#sizeBytes >= bytesMax) this.#rotate()
     const time = new Date(clock.wallMs()).toISOString()
-    const { line, hash } = seal({ seq: this.#sequence + 1, time, event, ...fields }, this.#hash)
+    const { line, hash } = seal({ seq: this.#sequence + 1, time, event, ...fields }, this.#lastHash)
     const bytes = Buffer.from(`${line}\n`)
     this.#file?.write([bytes], this.#sizeBytes)
     this.#sizeBytes += bytes.length
     this.#sequence++
-    this.#hash = hash
-    this.#sync ??= clock.after(SYNC_MS, () => {
-      this.#sync = null
+    this.#lastHash = hash
+    this.#fsyncTimer ??= clock.after(FSYNC_DELAY_MS, () => {
+      this.#fsyncTimer = null
       const { probe } = this.#options
       this.#file?.sync(error => (error === null ? probe.synced() : probe.failed(error)))
     })
@@ -137,25 +137,25 @@ export class AuditLog {
    */
   #rotate(): void {
     const { disk, path, filesMax } = this.#options
-    const next = `${path}${NEXT_SUFFIX}`
+    const nextPath = `${path}${NEXT_SUFFIX}`
     this.#file?.syncNow()
     this.#close()
-    const file = disk.open(next, { create: true })
+    const file = disk.open(nextPath, { create: true })
     this.#file = file
     file.truncate(0)
     this.#sizeBytes = 0
-    this.#append('log_continued', { previous_hash: this.#hash })
+    this.#append('log_continued', { previous_hash: this.#lastHash })
     file.syncNow()
     disk.syncDirectory(parentOf(path))
-    const names = Array.from({ length: filesMax }, (_, i) => `${path}.${i + 1}`)
-    const oldest = names.at(-1)
-    if (oldest !== undefined && disk.exists(oldest)) disk.unlink(oldest)
-    for (let i = names.length - 1; i > 0; i--) {
-      const [from = '', to = ''] = [names[i - 1], names[i]]
+    const rotatedPaths = Array.from({ length: filesMax }, (_, i) => `${path}.${i + 1}`)
+    const oldestPath = rotatedPaths.at(-1)
+    if (oldestPath !== undefined && disk.exists(oldestPath)) disk.unlink(oldestPath)
+    for (let i = rotatedPaths.length - 1; i > 0; i--) {
+      const [from = '', to = ''] = [rotatedPaths[i - 1], rotatedPaths[i]]
       if (disk.exists(from)) disk.rename(from, to)
     }
-    if (names[0] !== undefined) disk.rename(path, names[0])
-    disk.rename(next, path)
+    if (rotatedPaths[0] !== undefined) disk.rename(path, rotatedPaths[0])
+    disk.rename(nextPath, path)
     disk.syncDirectory(parentOf(path))
   }
 }
@@ -165,14 +165,14 @@ function readTail(
   tailBytes = TAIL_BYTES
 ): { readonly validBytes: number; readonly lastLine: string | null } {
   const sizeBytes = file.sizeBytes()
-  const from = Math.max(0, sizeBytes - tailBytes)
-  const tail = Buffer.alloc(sizeBytes - from)
-  const text = tail.subarray(0, file.read(tail, from))
-  const end = text.lastIndexOf(0x0a)
-  const begin = text.subarray(0, Math.max(0, end)).lastIndexOf(0x0a) + 1
-  if (begin === 0 && from > 0) return readTail(file, 2 * tailBytes)
-  if (end < 0) return { validBytes: 0, lastLine: null }
-  return { validBytes: from + end + 1, lastLine: text.toString('utf8', begin, end) }
+  const tailStart = Math.max(0, sizeBytes - tailBytes)
+  const tail = Buffer.alloc(sizeBytes - tailStart)
+  const text = tail.subarray(0, file.read(tail, tailStart))
+  const lineEnd = text.lastIndexOf(0x0a)
+  const lineStart = text.subarray(0, Math.max(0, lineEnd)).lastIndexOf(0x0a) + 1
+  if (lineStart === 0 && tailStart > 0) return readTail(file, 2 * tailBytes)
+  if (lineEnd < 0) return { validBytes: 0, lastLine: null }
+  return { validBytes: tailStart + lineEnd + 1, lastLine: text.toString('utf8', lineStart, lineEnd) }
 }
 
 function sequenceOf(line: string): number {

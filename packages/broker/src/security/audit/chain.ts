@@ -6,7 +6,7 @@ export type AuditFields = Readonly<Record<string, string | number | boolean | nu
 /** The previous hash of the first line of a new chain. */
 export const NO_HASH = '0'.repeat(64)
 
-const SEAL = /^(.*),"hash":"([0-9a-f]{64})"\}$/s
+const HASHED_LINE_PATTERN = /^(.*),"hash":"([0-9a-f]{64})"\}$/s
 
 export interface SealedLine {
   /** The line, without a trailing newline. */
@@ -26,14 +26,14 @@ function verifyLine(
   line: string,
   previousHash: string
 ): { readonly hash: string; readonly fields: AuditFields } | null {
-  const [, body, hash] = SEAL.exec(line) ?? []
+  const [, body, hash] = HASHED_LINE_PATTERN.exec(line) ?? []
   if (body === undefined || hash === undefined || hashOf(previousHash, body) !== hash) return null
   return { hash, fields: JSON.parse(`${body}}`) as AuditFields }
 }
 
 /** The hash stored in a line, unverified, from which the writer continues the chain. */
 export function claimedHash(line: string): string | null {
-  return SEAL.exec(line)?.[2] ?? null
+  return HASHED_LINE_PATTERN.exec(line)?.[2] ?? null
 }
 
 function hashOf(previousHash: string, body: string): string {
@@ -63,16 +63,16 @@ export function verifyAudit(files: Iterable<AuditFile>): AuditReport {
     return { lines: count, lastSequence: sequence, lastHash: hash ?? NO_HASH, problem }
   }
   for (const { name, lines } of files) {
-    let number = 0
+    let lineNumber = 0
     for (const line of lines) {
-      number++
-      const verified = verifyLine(line, hash ?? previousHashOf(line))
-      if (verified === null) return report(`${name}:${number} was changed, or lines before it are missing`)
-      const next = Number(verified.fields['seq'])
-      if (hash !== null && next !== sequence + 1)
-        return report(`${name}:${number} is event ${next}, not ${sequence + 1}`)
-      hash = verified.hash
-      sequence = next
+      lineNumber++
+      const verifiedLine = verifyLine(line, hash ?? previousHashOf(line))
+      if (verifiedLine === null) return report(`${name}:${lineNumber} was changed, or lines before it are missing`)
+      const lineSequence = Number(verifiedLine.fields['seq'])
+      if (hash !== null && lineSequence !== sequence + 1)
+        return report(`${name}:${lineNumber} is event ${lineSequence}, not ${sequence + 1}`)
+      hash = verifiedLine.hash
+      sequence = lineSequence
       count++
     }
   }
@@ -82,8 +82,8 @@ export function verifyAudit(files: Iterable<AuditFile>): AuditReport {
 /** The first line of every file has the hash of the line before it. */
 function previousHashOf(line: string): string {
   try {
-    const { previous_hash: previous } = JSON.parse(line) as AuditFields
-    return typeof previous === 'string' ? previous : NO_HASH
+    const { previous_hash: previousHash } = JSON.parse(line) as AuditFields
+    return typeof previousHash === 'string' ? previousHash : NO_HASH
   } catch {
     return NO_HASH
   }

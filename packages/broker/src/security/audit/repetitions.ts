@@ -21,7 +21,7 @@ export interface Occurrence {
 export interface RepetitionLimits {
   /** The number of distinct events that are logged individually per minute. The rest are only counted. */
   readonly distinctMax: number
-  /** The same limit for the events of one group. */
+  /** The number of distinct events of one group that are logged individually per minute. */
   readonly perGroupMax: number
 }
 
@@ -37,21 +37,21 @@ interface Entry {
   isIdle: boolean
 }
 
-type Write = (event: string, outcome: string, fields: AuditFields) => void
+type WriteEvent = (event: string, outcome: string, fields: AuditFields) => void
 
 export class EventAggregator {
-  readonly #write: Write
+  readonly #write: WriteEvent
   readonly #clock: Pick<Clock, 'after'>
   readonly #limits: RepetitionLimits
-  readonly #logged = new Map<string, Entry>()
-  /** The number of `#logged` entries in each group. */
+  readonly #loggedEvents = new Map<string, Entry>()
+  /** The number of `#loggedEvents` entries in each group. */
   readonly #groupSizes = new Map<string, number>()
   /** The events over the limits, counted by group, or by event name if there are too many groups. */
-  readonly #counted = new Map<string, Entry>()
-  readonly #users = new Set<string>()
+  readonly #overflowEvents = new Map<string, Entry>()
+  readonly #loggedUsers = new Set<string>()
   #timer: Timer | null = null
 
-  constructor(write: Write, clock: Pick<Clock, 'after'>, limits: RepetitionLimits) {
+  constructor(write: WriteEvent, clock: Pick<Clock, 'after'>, limits: RepetitionLimits) {
     this.#write = write
     this.#clock = clock
     this.#limits = limits
@@ -62,61 +62,62 @@ export class EventAggregator {
     const detailsText = JSON.stringify(own)
     const isLong = detailsText.length > DETAILS_LENGTH_MAX
     const key = group + (isLong ? createHash('sha256').update(detailsText).digest('base64') : detailsText)
-    const known = this.#logged.get(key)
-    if (known !== undefined) {
-      known.repeatCount++
+    const existingEntry = this.#loggedEvents.get(key)
+    if (existingEntry !== undefined) {
+      existingEntry.repeatCount++
       // Summaries follow the order of the last occurrence, so that the last line shows a setting's current value.
-      this.#logged.delete(key)
-      this.#logged.set(key, known)
+      this.#loggedEvents.delete(key)
+      this.#loggedEvents.set(key, existingEntry)
       return
     }
     this.#timer ??= this.#clock.after(PERIOD_MS, () => this.#endPeriod())
     const groupSize = this.#groupSizes.get(group) ?? 0
     const fields = { ...common, ...own, ...id }
-    if (this.#logged.size < this.#limits.distinctMax && groupSize < this.#limits.perGroupMax) {
+    if (this.#loggedEvents.size < this.#limits.distinctMax && groupSize < this.#limits.perGroupMax) {
       const summaryFields = isLong ? { ...common, ...id } : fields
-      this.#logged.set(key, { event, outcome, fields: summaryFields, group, repeatCount: 0, isIdle: false })
+      this.#loggedEvents.set(key, { event, outcome, fields: summaryFields, group, repeatCount: 0, isIdle: false })
       this.#groupSizes.set(group, groupSize + 1)
       return this.#write(event, outcome, fields)
     }
-    if (user !== null && this.#isFirstOf(event, user)) return this.#write(event, outcome, fields)
-    this.#count({ event, outcome, fields: common, group: null, repeatCount: 0, isIdle: false }, group)
+    if (user !== null && this.#isFirstForUser(event, user)) return this.#write(event, outcome, fields)
+    this.#countOverflow({ event, outcome, fields: common, group: null, repeatCount: 0, isIdle: false }, group)
   }
 
   /** Writes the pending summaries and stops the timer. */
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    for (const entry of [...this.#logged.values(), ...this.#counted.values()]) this.#writeSummary(entry)
-    for (const map of [this.#logged, this.#groupSizes, this.#counted, this.#users]) map.clear()
+    for (const entry of [...this.#loggedEvents.values(), ...this.#overflowEvents.values()]) this.#writeSummary(entry)
+    for (const map of [this.#loggedEvents, this.#groupSizes, this.#overflowEvents, this.#loggedUsers]) map.clear()
   }
 
-  #isFirstOf(event: string, user: string): boolean {
+  #isFirstForUser(event: string, user: string): boolean {
     const key = `${event} ${user}`
-    const isFirst = !this.#users.has(key)
-    this.#users.add(key)
+    const isFirst = !this.#loggedUsers.has(key)
+    this.#loggedUsers.add(key)
     return isFirst
   }
 
-  #count(first: Entry, group: string): void {
-    const fits = this.#counted.has(group) || this.#counted.size < this.#limits.distinctMax
-    const key = fits ? group : `${first.event} ${first.outcome}`
-    const counted = this.#counted.get(key) ?? (fits ? first : { ...first, fields: {} })
-    counted.repeatCount++
-    this.#counted.set(key, counted)
+  #countOverflow(newEntry: Entry, group: string): void {
+    const hasOwnEntry = this.#overflowEvents.has(group) || this.#overflowEvents.size < this.#limits.distinctMax
+    const key = hasOwnEntry ? group : `${newEntry.event} ${newEntry.outcome}`
+    const entry = this.#overflowEvents.get(key) ?? (hasOwnEntry ? newEntry : { ...newEntry, fields: {} })
+    entry.repeatCount++
+    this.#overflowEvents.set(key, entry)
   }
 
   #endPeriod(): void {
     this.#timer = null
-    this.#users.clear()
-    for (const map of [this.#logged, this.#counted]) {
+    this.#loggedUsers.clear()
+    for (const map of [this.#loggedEvents, this.#overflowEvents]) {
       for (const [key, entry] of map) {
         if (this.#writeSummary(entry)) continue
         if (entry.isIdle) this.#forget(map, key, entry)
         entry.isIdle = true
       }
     }
-    if (this.#logged.size + this.#counted.size > 0) this.#timer = this.#clock.after(PERIOD_MS, () => this.#endPeriod())
+    if (this.#loggedEvents.size + this.#overflowEvents.size > 0)
+      this.#timer = this.#clock.after(PERIOD_MS, () => this.#endPeriod())
   }
 
   #writeSummary(entry: Entry): boolean {

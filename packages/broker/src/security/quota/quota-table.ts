@@ -33,15 +33,15 @@ const PRECEDENCE = [
   ['any', 'default']
 ] as const
 
-type Match = (typeof PRECEDENCE)[number][number]
+type MatchKind = (typeof PRECEDENCE)[number][number]
 
-interface Row {
+interface QuotaEntry {
   readonly entity: QuotaEntity
   readonly values: Map<QuotaKey, number>
 }
 
 export class QuotaTable {
-  readonly #rows = new Map<string, Row>()
+  readonly #rows = new Map<string, QuotaEntry>()
   #version = 0
 
   get size(): number {
@@ -90,7 +90,7 @@ export class QuotaTable {
   }
 }
 
-function nameFor(match: Match, name: string): string | null | undefined {
+function nameFor(match: MatchKind, name: string): string | null | undefined {
   if (match === 'name') return name
   return match === 'default' ? null : undefined
 }

@@ -7,7 +7,7 @@ const BURST_SECONDS = 10
 const MUTATION_BURST_SECONDS = 11
 /** Maximum number of quota buckets. Clients choose their ids freely, so the number must be bounded. */
 const BUCKETS_MAX = 10_000
-/** A quota that was set too low by mistake must not stop a client until it is restarted. */
+/** Caps the throttle time, so that a quota set too low by mistake does not block a client until it restarts. */
 const THROTTLE_MS_MAX = 300_000
 const REQUEST_THROTTLE_MS_MAX = 1_000
 
@@ -19,7 +19,7 @@ export interface QuotaClient {
 
 export type QuotaType = 'produce' | 'fetch' | 'request'
 
-const KEYS: Readonly<Record<QuotaType, QuotaKey>> = {
+const QUOTA_KEY_BY_TYPE: Readonly<Record<QuotaType, QuotaKey>> = {
   produce: 'producer_byte_rate',
   fetch: 'consumer_byte_rate',
   request: 'request_percentage'
@@ -40,26 +40,26 @@ export class Quotas {
     this.#probe = probe
   }
 
-  /** Without quotas nothing is measured. */
+  /** Whether any quota is configured. If not, usage is not measured. */
   get isActive(): boolean {
     return this.#table.size > 0
   }
 
   /** Returns the throttle time. `amount` is bytes for 'produce' and 'fetch', and percent of a second for 'request'. */
   charge(quotaType: QuotaType, client: QuotaClient, amount: number, nowMs: number): number {
-    const quota = this.#table.limitOf(userOf(client), client.clientId, KEYS[quotaType])
+    const quota = this.#table.limitOf(userOf(client), client.clientId, QUOTA_KEY_BY_TYPE[quotaType])
     if (quota === null) return 0
     const bucket = this.#bucketOf(quotaType, quota, nowMs)
     bucket.take(amount, quota.limit, nowMs)
-    const longestMs = quotaType === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
-    const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), longestMs)
+    const throttleMsMax = quotaType === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
+    const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), throttleMsMax)
     if (durationMs > 0) this.#probe.throttled(quotaType, durationMs)
     return durationMs
   }
 
   /** The maximum bytes of records in one fetch response. */
   fetchBytesMax(client: QuotaClient): number {
-    const quota = this.#table.limitOf(userOf(client), client.clientId, KEYS.fetch)
+    const quota = this.#table.limitOf(userOf(client), client.clientId, QUOTA_KEY_BY_TYPE.fetch)
     return quota === null ? Number.POSITIVE_INFINITY : quota.limit * BURST_SECONDS
   }
 
@@ -84,13 +84,13 @@ export class Quotas {
 
   #bucketOf(quotaType: QuotaType | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
     const key = `${quotaType} ${sharedBy}`
-    const known = this.#buckets.get(key)
+    const existingBucket = this.#buckets.get(key)
     const burstSeconds = quotaType === 'controller' ? MUTATION_BURST_SECONDS : BURST_SECONDS
-    const bucket = known ?? new TokenBucket(limit, burstSeconds, nowMs)
-    if (known !== undefined) this.#buckets.delete(key)
+    const bucket = existingBucket ?? new TokenBucket(limit, burstSeconds, nowMs)
+    if (existingBucket !== undefined) this.#buckets.delete(key)
     else if (this.#buckets.size >= BUCKETS_MAX) {
-      const [oldest] = this.#buckets.keys()
-      this.#buckets.delete(oldest as string)
+      const [oldestKey] = this.#buckets.keys()
+      this.#buckets.delete(oldestKey as string)
     }
     this.#buckets.set(key, bucket)
     return bucket
@@ -106,13 +106,13 @@ function userOf({ session: { principal } }: QuotaClient): string {
 export class TokenBucket {
   readonly #burstSeconds: number
   #tokens: number
-  #lastMs: number
+  #lastRefillMs: number
 
   /** The bucket starts full, and holds the tokens of `burstSeconds`. */
   constructor(perSecond: number, burstSeconds: number, nowMs: number) {
     this.#burstSeconds = burstSeconds
     this.#tokens = perSecond * burstSeconds
-    this.#lastMs = nowMs
+    this.#lastRefillMs = nowMs
   }
 
   take(count: number, perSecond: number, nowMs: number): void {
@@ -127,8 +127,8 @@ export class TokenBucket {
   }
 
   #refill(perSecond: number, nowMs: number): void {
-    const earned = ((nowMs - this.#lastMs) / 1_000) * perSecond
-    this.#tokens = Math.min(this.#tokens + earned, perSecond * this.#burstSeconds)
-    this.#lastMs = nowMs
+    const newTokens = ((nowMs - this.#lastRefillMs) / 1_000) * perSecond
+    this.#tokens = Math.min(this.#tokens + newTokens, perSecond * this.#burstSeconds)
+    this.#lastRefillMs = nowMs
   }
 }

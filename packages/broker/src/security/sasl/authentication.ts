@@ -2,8 +2,8 @@
 import { type AuthenticatedUser, AuthenticationError, type MechanismName, type SaslServer } from './mechanism.ts'
 
 const API_VERSIONS = 18
-const HANDSHAKE = 17
-const AUTHENTICATE = 36
+const SASL_HANDSHAKE = 17
+const SASL_AUTHENTICATE = 36
 /** The limit on requests before authentication completes. A client needs at most five. */
 const REQUESTS_MAX = 20
 
@@ -64,7 +64,7 @@ export class Authentication {
   #saslServer: SaslServer | null = null
   #user: string | null = null
   #expiresAtMs: number | null = null
-  #beganMs = 0
+  #startedMs = 0
   #requestCount = 0
   #isRaw = false
 
@@ -97,27 +97,27 @@ export class Authentication {
   /** Why a request must close the connection, or null if it may be handled. Called before its body is decoded. */
   rejectionOf(apiKey: number): string | null {
     if (this.#state === 'authenticated') {
-      if (apiKey === HANDSHAKE || apiKey === AUTHENTICATE || !this.#hasExpired()) return null
+      if (apiKey === SASL_HANDSHAKE || apiKey === SASL_AUTHENTICATE || !this.#hasExpired()) return null
       this.#options.probe.expired()
       return 'the session has expired, and the client did not re-authenticate'
     }
     if (this.isPending && ++this.#requestCount > REQUESTS_MAX)
       return 'the client sent too many requests without completing authentication'
-    const isExpected = apiKey === (this.#state === 'new' ? HANDSHAKE : AUTHENTICATE)
+    const isExpected = apiKey === (this.#state === 'new' ? SASL_HANDSHAKE : SASL_AUTHENTICATE)
     if (this.#state !== 'failed' && (isExpected || apiKey === API_VERSIONS)) return null
     return 'the client has not authenticated: it needs security.protocol=SASL_SSL or SASL_PLAINTEXT, and sasl.mechanism'
   }
 
   /** Handles SaslHandshake. Returns 'illegal' if the current state does not allow a handshake. */
   choose(name: string, version: number): 'chosen' | 'unknown' | 'illegal' {
-    const isRenewable = this.#state === 'authenticated' && this.#expiresAtMs !== null
-    if (this.#state !== 'new' && !isRenewable) return 'illegal'
+    const canReauthenticate = this.#state === 'authenticated' && this.#expiresAtMs !== null
+    if (this.#state !== 'new' && !canReauthenticate) return 'illegal'
     const { rules, clock } = this.#options
     const mechanism = rules.mechanisms.find(each => each === name)
-    if (mechanism === undefined || (isRenewable && mechanism !== this.#mechanism)) return 'unknown'
+    if (mechanism === undefined || (canReauthenticate && mechanism !== this.#mechanism)) return 'unknown'
     this.#mechanism = mechanism
     this.#saslServer = rules.begin(mechanism)
-    this.#beganMs = clock.monotonicMs()
+    this.#startedMs = clock.monotonicMs()
     this.#isRaw = version === 0
     this.#state = 'chosen'
     return 'chosen'
@@ -133,14 +133,17 @@ export class Authentication {
       if (authenticated === null) return { reply, lifetimeMs: 0 }
       const lifetimeMs = this.#accept(authenticated)
       probe.succeeded(this.#mechanism, authenticated.user, {
-        tookMs: clock.monotonicMs() - this.#beganMs,
+        tookMs: clock.monotonicMs() - this.#startedMs,
         isReauthentication: hadUser
       })
       return { reply, lifetimeMs }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       this.#state = 'failed'
-      probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isReauthentication: hadUser })
+      probe.failed(this.#mechanism, error, {
+        tookMs: clock.monotonicMs() - this.#startedMs,
+        isReauthentication: hadUser
+      })
       await new Promise<void>(resolve => void clock.after(rules.failureDelayMs, resolve))
       return { reply: null, lifetimeMs: 0 }
     }

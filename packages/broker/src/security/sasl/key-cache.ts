@@ -16,9 +16,9 @@ export class KeyCache {
   readonly #options: KeyCacheOptions
   #keys: JWTVerifyGetKey | null = null
   #loadedMs = Number.NEGATIVE_INFINITY
-  #attemptedMs = Number.NEGATIVE_INFINITY
+  #lastAttemptMs = Number.NEGATIVE_INFINITY
   #failure: Error | null = null
-  #loading: Promise<void> | null = null
+  #pendingLoad: Promise<void> | null = null
 
   constructor(options: KeyCacheOptions) {
     this.#options = options
@@ -29,15 +29,15 @@ export class KeyCache {
     if (clock.monotonicMs() - this.#loadedMs >= refreshMs) {
       // During an outage clients with known keys do not wait for the timeout of each retry.
       const isOutage = this.#failure !== null && this.#keys !== null
-      const refreshed = this.refresh()
-      if (!isOutage) await refreshed
+      const pendingRefresh = this.refresh()
+      if (!isOutage) await pendingRefresh
     }
     try {
-      return await this.#current()(header, token)
+      return await this.#requireKeys()(header, token)
     } catch (error) {
       if (!(error instanceof errors.JWKSNoMatchingKey)) throw error
       await this.refresh()
-      return this.#current()(header, token)
+      return this.#requireKeys()(header, token)
     }
   }
 
@@ -46,17 +46,17 @@ export class KeyCache {
     const { clock, refreshMs } = this.#options
     // Without keys no client can log in, so each login may retry.
     const waitMs = this.#keys === null ? 0 : Math.min(COOLDOWN_MS, refreshMs)
-    if (this.#loading === null && clock.monotonicMs() - this.#attemptedMs >= waitMs) {
-      this.#attemptedMs = clock.monotonicMs()
-      this.#loading = this.#load().finally(() => {
-        this.#loading = null
+    if (this.#pendingLoad === null && clock.monotonicMs() - this.#lastAttemptMs >= waitMs) {
+      this.#lastAttemptMs = clock.monotonicMs()
+      this.#pendingLoad = this.#load().finally(() => {
+        this.#pendingLoad = null
       })
     }
-    await this.#loading
+    await this.#pendingLoad
     return this.#failure
   }
 
-  #current(): JWTVerifyGetKey {
+  #requireKeys(): JWTVerifyGetKey {
     if (this.#keys === null) throw new Error(`the JWKS cannot be loaded: ${this.#failure?.message}`)
     return this.#keys
   }

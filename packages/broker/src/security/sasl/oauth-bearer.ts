@@ -7,8 +7,8 @@ export type VerifyToken = (token: string) => Promise<AuthenticatedUser>
 /** Separates the fields of a message. */
 const SEPARATOR = '\x01'
 /** The GS2 header: no channel binding, and an optional authorization identity. */
-const HEADER = /^[ny],(?:a=([^,]*))?,$/
-const TOKEN = /^auth=Bearer +([\w.~+/-]+=*)$/i
+const GS2_HEADER = /^[ny],(?:a=([^,]*))?,$/
+const BEARER_TOKEN_PATTERN = /^auth=Bearer +([\w.~+/-]+=*)$/i
 
 /** A rejected token gets an error challenge, and the exchange fails on the client's next message (RFC 7628, 3.2.3). */
 export function oauthBearer(verify: VerifyToken): SaslServer {
@@ -17,9 +17,9 @@ export function oauthBearer(verify: VerifyToken): SaslServer {
     async next(message) {
       if (failure !== null) throw failure
       const [header = '', ...fields] = message.toString('latin1').split(SEPARATOR)
-      const [first, authorizationId = ''] = HEADER.exec(header) ?? []
-      const token = fields.map(field => TOKEN.exec(field)?.[1]).find(each => each !== undefined)
-      if (first === undefined || token === undefined) {
+      const [headerMatch, authorizationId = ''] = GS2_HEADER.exec(header) ?? []
+      const token = fields.map(field => BEARER_TOKEN_PATTERN.exec(field)?.[1]).find(each => each !== undefined)
+      if (headerMatch === undefined || token === undefined) {
         throw new AuthenticationError('malformed', 'the client sent a malformed OAUTHBEARER message')
       }
       try {

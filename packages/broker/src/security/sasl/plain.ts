@@ -36,12 +36,12 @@ const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
 export async function checkPassword(
   user: string,
   password: string,
-  known: { readonly listed: ReadonlyMap<string, string>; readonly scram: ScramUsers }
+  users: { readonly listed: ReadonlyMap<string, string>; readonly scram: ScramUsers }
 ): Promise<boolean | null> {
-  const listed = known.listed.get(user)
-  if (listed !== undefined) return constantTimeEquals(listed, password)
+  const configuredPassword = users.listed.get(user)
+  if (configuredPassword !== undefined) return constantTimeEquals(configuredPassword, password)
   for (const mechanism of MECHANISMS) {
-    const credential = known.scram.find(user, mechanism)
+    const credential = users.scram.find(user, mechanism)
     if (credential !== undefined) return hasPassword(mechanism, credential, password)
   }
   return null

@@ -44,15 +44,15 @@ export function hmac(mechanism: ScramMechanism, key: Uint8Array, text: string): 
   return createHmac(HASHES[mechanism].name, key).update(text).digest()
 }
 
-const derive = promisify(pbkdf2)
+const pbkdf2Async = promisify(pbkdf2)
 
-/** Takes milliseconds in the thread pool. Like Java and librdkafka, it uses the password without SASLprep. */
+/** Runs PBKDF2 in the thread pool. Like Java and librdkafka, it uses the password without SASLprep. */
 export function saltPassword(
   mechanism: ScramMechanism,
   { password, salt, iterations }: { readonly password: string; readonly salt: Uint8Array; readonly iterations: number }
 ): Promise<Buffer> {
   const { name, bytes } = HASHES[mechanism]
-  return derive(password, salt, iterations, bytes, name)
+  return pbkdf2Async(password, salt, iterations, bytes, name)
 }
 
 export function credentialOf(
@@ -77,8 +77,8 @@ export async function hasPassword(
   const { iterations } = credential
   const salt = Buffer.from(credential.salt, 'base64')
   // Earlier releases of the CLI stored the credential of the NFKC form.
-  for (const form of new Set([password, password.normalize('NFKC')])) {
-    const saltedPassword = await saltPassword(mechanism, { password: form, salt, iterations })
+  for (const passwordVariant of new Set([password, password.normalize('NFKC')])) {
+    const saltedPassword = await saltPassword(mechanism, { password: passwordVariant, salt, iterations })
     const { storedKey } = credentialOf(mechanism, { saltedPassword, salt, iterations })
     if (timingSafeEqual(Buffer.from(storedKey, 'base64'), Buffer.from(credential.storedKey, 'base64'))) return true
   }

@@ -6,7 +6,7 @@ export interface ScramUsers {
   find(user: string, mechanism: ScramMechanism): ScramCredential | undefined
 }
 
-/** Uses Maps, because clients choose the usernames. */
+/** Stores credentials in Maps rather than plain objects, because clients choose the usernames. */
 export class ScramTable implements ScramUsers {
   readonly #users = new Map<string, Map<ScramMechanism, ScramCredential>>()
 
@@ -36,7 +36,7 @@ export class ScramTable implements ScramUsers {
     return this.#users.get(user)?.get(mechanism)
   }
 
-  /** A null `credential` deletes it. */
+  /** Stores the user's credential for a mechanism, or deletes it if `credential` is null. */
   set(user: string, mechanism: ScramMechanism, credential: ScramCredential | null): void {
     const credentials = this.#users.get(user) ?? new Map<ScramMechanism, ScramCredential>()
     if (credential === null) credentials.delete(mechanism)

@@ -17,7 +17,7 @@ const CLIENT_FINAL = /^(c=([^,]*),r=([^,]*)(?:,.*)?),p=([^,]*)$/s
 const NONCE_BYTES = 18
 
 /** Derives a stable fake salt for unknown users, so that an attempt does not reveal whether a user exists. */
-const SECRET = randomBytes(32)
+const FAKE_SALT_KEY = randomBytes(32)
 
 interface ExchangeState {
   readonly user: string
@@ -52,13 +52,13 @@ function handleClientFirst(
   { users, serverNonce }: { readonly users: ScramUsers; readonly serverNonce: string },
   text: string
 ): { readonly state: ExchangeState; readonly reply: Buffer } {
-  const [, header = '', authorizationId = '', bare, name = '', clientNonce = '', extensions = ''] =
+  const [, header = '', authorizationId = '', clientFirstBare, name = '', clientNonce = '', extensions = ''] =
     CLIENT_FIRST.exec(text) ?? []
-  const user = unescaped(name)
-  if (bare === undefined || user === null) {
+  const user = decodeUsername(name)
+  if (clientFirstBare === undefined || user === null) {
     throw new AuthenticationError('malformed', 'the SCRAM client-first message is malformed')
   }
-  if (authorizationId !== '' && unescaped(authorizationId) !== user) {
+  if (authorizationId !== '' && decodeUsername(authorizationId) !== user) {
     throw new AuthenticationError('bad_credentials', 'the authorization id differs from the username', user)
   }
   if (/(^|,)tokenauth=true(,|$)/i.test(extensions)) {
@@ -69,12 +69,19 @@ function handleClientFirst(
     )
   }
   const credential = users.find(user, mechanism) ?? null
-  const salt = credential?.salt ?? createHmac('sha256', SECRET).update(user).digest().subarray(0, 16).toString('base64')
+  const salt =
+    credential?.salt ?? createHmac('sha256', FAKE_SALT_KEY).update(user).digest().subarray(0, 16).toString('base64')
   const nonce = clientNonce + serverNonce
-  const first = `r=${nonce},s=${salt},i=${credential?.iterations ?? ITERATIONS_MIN}`
+  const serverFirst = `r=${nonce},s=${salt},i=${credential?.iterations ?? ITERATIONS_MIN}`
   return {
-    state: { user, credential, header, nonces: [nonce, clientNonce + nonce], authMessagePrefix: `${bare},${first}` },
-    reply: Buffer.from(first)
+    state: {
+      user,
+      credential,
+      header,
+      nonces: [nonce, clientNonce + nonce],
+      authMessagePrefix: `${clientFirstBare},${serverFirst}`
+    },
+    reply: Buffer.from(serverFirst)
   }
 }
 
@@ -96,14 +103,14 @@ function handleClientFinal(
       user
     )
   }
-  const signed = `${authMessagePrefix},${withoutProof}`
+  const authMessage = `${authMessagePrefix},${withoutProof}`
   const proof = Buffer.from(proofText, 'base64')
   const storedKey = Buffer.from(credential?.storedKey ?? '', 'base64')
   if (proof.length !== hashBytes(mechanism)) {
     throw new AuthenticationError('malformed', 'the SCRAM client proof has the wrong length', user)
   }
   // Unknown users cost the same work, so that timing does not reveal them.
-  const signature = hmac(mechanism, storedKey, signed)
+  const signature = hmac(mechanism, storedKey, authMessage)
   const clientKey = Buffer.from(proof.map((byte, i) => byte ^ (signature[i] as number)))
   const computedKey = digest(mechanism, clientKey)
   if (credential === null) {
@@ -112,12 +119,12 @@ function handleClientFinal(
   }
   if (!timingSafeEqual(computedKey, storedKey))
     throw new AuthenticationError('bad_credentials', 'the password is wrong', user)
-  const serverSignature = hmac(mechanism, Buffer.from(credential.serverKey, 'base64'), signed).toString('base64')
+  const serverSignature = hmac(mechanism, Buffer.from(credential.serverKey, 'base64'), authMessage).toString('base64')
   return { reply: Buffer.from(`v=${serverSignature}`), authenticated: { user, expiresAtMs: null } }
 }
 
 /** Decodes a SCRAM username. Returns null if it has an invalid escape sequence. */
-function unescaped(name: string): string | null {
+function decodeUsername(name: string): string | null {
   if (/=(?!2C|3D)/.test(name)) return null
   return name.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }

@@ -4,8 +4,8 @@ import type { Disk } from '@streambus/base'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import { certificatesIn, pemText, readTlsFile, TlsProblem } from './material.ts'
 
-const CERTIFICATE = 'cluster.ssl.ca.location'
-const KEY = 'cluster.ssl.ca.key.location'
+const CERT_SETTING = 'cluster.ssl.ca.location'
+const KEY_SETTING = 'cluster.ssl.ca.key.location'
 
 export interface ClusterCa extends KeyAndCertificate {
   /**
@@ -17,21 +17,21 @@ export interface ClusterCa extends KeyAndCertificate {
 /** Throws TlsProblem. */
 export function readClusterCa(
   disk: Disk,
-  paths: Readonly<Record<typeof CERTIFICATE | typeof KEY, string>>,
+  paths: Readonly<Record<typeof CERT_SETTING | typeof KEY_SETTING, string>>,
   nowMs: number
 ): ClusterCa {
-  const where = `${CERTIFICATE} ${paths[CERTIFICATE]}`
-  const certificates = certificatesIn(pemText(readTlsFile(disk, CERTIFICATE, paths[CERTIFICATE])), where)
-  const key = pemText(readTlsFile(disk, KEY, paths[KEY]))
-  const privateKey = parseKey(key, paths[KEY])
+  const source = `${CERT_SETTING} ${paths[CERT_SETTING]}`
+  const certificates = certificatesIn(pemText(readTlsFile(disk, CERT_SETTING, paths[CERT_SETTING])), source)
+  const key = pemText(readTlsFile(disk, KEY_SETTING, paths[KEY_SETTING]))
+  const privateKey = parseKey(key, paths[KEY_SETTING])
   const certificate = certificates.find(each => each.checkPrivateKey(privateKey))
-  if (certificate === undefined) throw new TlsProblem(`${where} has no PEM certificate that belongs to ${KEY}`)
-  if (!certificate.ca) throw new TlsProblem(`${where} is not a CA certificate: it needs basicConstraints CA:TRUE`)
+  if (certificate === undefined) throw new TlsProblem(`${source} has no PEM certificate that belongs to ${KEY_SETTING}`)
+  if (!certificate.ca) throw new TlsProblem(`${source} is not a CA certificate: it needs basicConstraints CA:TRUE`)
   const chain = new Set([certificate])
-  for (const link of chain) {
-    if (Date.parse(link.validTo) < nowMs) throw new TlsProblem(`${where} expired on ${link.validTo}`)
-    const issuer = [link, ...certificates].find(each => link.checkIssued(each))
-    if (issuer === undefined) throw new TlsProblem(`${where} is an intermediate CA: append its chain up to the root`)
+  for (const chainCert of chain) {
+    if (Date.parse(chainCert.validTo) < nowMs) throw new TlsProblem(`${source} expired on ${chainCert.validTo}`)
+    const issuer = [chainCert, ...certificates].find(each => chainCert.checkIssued(each))
+    if (issuer === undefined) throw new TlsProblem(`${source} is an intermediate CA: append its chain up to the root`)
     chain.add(issuer)
   }
   const authority = {
@@ -41,7 +41,7 @@ export function readClusterCa(
   try {
     makeCertificate({ commonName: 'trial', authority, fromMs: nowMs, days: 1 })
   } catch (error) {
-    throw new TlsProblem(`${where} cannot sign certificates: ${(error as Error).message}`)
+    throw new TlsProblem(`${source} cannot sign certificates: ${(error as Error).message}`)
   }
   return { ...authority, chain: [...chain].join('') }
 }
@@ -50,6 +50,6 @@ function parseKey(pem: string, path: string): KeyObject {
   try {
     return createPrivateKey({ key: pem.slice(pem.indexOf('-----BEGIN')), passphrase: '' })
   } catch {
-    throw new TlsProblem(`${KEY} ${path} must have an unencrypted private key in PEM`)
+    throw new TlsProblem(`${KEY_SETTING} ${path} must have an unencrypted private key in PEM`)
   }
 }

@@ -14,7 +14,7 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   '0992268993f22c640101': 'UID'
 }
 
-const TEXT: Readonly<Record<number, (content: Buffer) => string>> = {
+const STRING_DECODERS: Readonly<Record<number, (content: Buffer) => string>> = {
   0x0c: content => content.toString('utf8'),
   0x13: content => content.toString('latin1'),
   0x14: content => content.toString('latin1'),
@@ -27,33 +27,33 @@ const TEXT: Readonly<Record<number, (content: Buffer) => string>> = {
 export function subjectOf(certificate: Buffer): string {
   return elementsOf(subjectFieldOf(certificate).content)
     .reverse()
-    .map(({ content }) => elementsOf(content).map(attribute).join('+'))
+    .map(({ content }) => elementsOf(content).map(formatAttribute).join('+'))
     .join(',')
 }
 
-function attribute({ content }: DerElement): string {
+function formatAttribute({ content }: DerElement): string {
   const [type, value] = elementsOf(content) as [DerElement, DerElement]
   const keyword = KEYWORDS[type.content.toString('hex')]
-  const text = TEXT[value.tag]
-  const name = keyword ?? dotted(type.content)
-  if (keyword === undefined || text === undefined) return `${name}=#${value.whole.toString('hex')}`
-  const escaped = text(value.content)
+  const decode = STRING_DECODERS[value.tag]
+  const name = keyword ?? formatOid(type.content)
+  if (keyword === undefined || decode === undefined) return `${name}=#${value.whole.toString('hex')}`
+  const escapedValue = decode(value.content)
     .replaceAll(/[,=+<>#;"\\]/g, '\\$&')
     .replaceAll('\0', '\\00')
-  return `${name}=${escaped.replaceAll(/^[ \r]+|[ \r]+$/g, blanks => blanks.replaceAll(/./gs, '\\$&'))}`
+  return `${name}=${escapedValue.replaceAll(/^[ \r]+|[ \r]+$/g, blanks => blanks.replaceAll(/./gs, '\\$&'))}`
 }
 
 /** Formats an OID in dotted notation, such as `2.5.4.5`. */
-function dotted(type: Buffer): string {
-  const numbers: number[] = []
-  let number = 0
+function formatOid(type: Buffer): string {
+  const arcs: number[] = []
+  let arc = 0
   for (const byte of type) {
-    number = number * 128 + (byte & 0x7f)
+    arc = arc * 128 + (byte & 0x7f)
     if (byte >= 0x80) continue
-    numbers.push(number)
-    number = 0
+    arcs.push(arc)
+    arc = 0
   }
-  const [first = 0, ...rest] = numbers
+  const [first = 0, ...rest] = arcs
   const root = Math.min(Math.floor(first / 40), 2)
   return [root, first - root * 40, ...rest].join('.')
 }

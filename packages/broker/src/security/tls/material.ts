@@ -46,7 +46,7 @@ const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
 export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMaterial {
   const { disk } = sources
   const ca = readTrustAnchors(sources, settings)
-  const common = ca.length === 0 ? {} : { ca }
+  const caOptions = ca.length === 0 ? {} : { ca }
   const location = settings['ssl.keystore.location']
   const chain = settings['ssl.keystore.certificate.chain']
   if (location === '' && chain === '') {
@@ -60,31 +60,31 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
   if (chain !== '') {
     const cert = pemOf(disk, 'ssl.keystore.certificate.chain', chain)
     const key = pemOf(disk, 'ssl.keystore.key', settings['ssl.keystore.key'])
-    return { ...common, ...keyPair({ cert, key, where: 'ssl.keystore.key' }, settings['ssl.key.password']) }
+    return { ...caOptions, ...keyPair({ cert, key, where: 'ssl.keystore.key' }, settings['ssl.key.password']) }
   }
   const bytes = readTlsFile(disk, 'ssl.keystore.location', location)
   if (!isPem(bytes)) {
     const { 'ssl.keystore.password': storePassword, 'ssl.key.password': keyPassword } = settings
-    const entry = inKeystore(`ssl.keystore.location ${location}`, () =>
+    const entry = withKeystoreErrors(`ssl.keystore.location ${location}`, () =>
       // An empty password opens a JKS file, whose key may have another password, but no PKCS12 file.
       sources
         .readKeystore(bytes, storePassword || (bytes[0] === DER_SEQUENCE ? keyPassword : ''))
         .keyEntry(keyPassword || storePassword)
     )
     if (entry === null) throw new TlsProblem(`ssl.keystore.location ${location} has no private key entry`)
-    return { ...common, cert: entry.chain.join(''), key: entry.key }
+    return { ...caOptions, cert: entry.chain.join(''), key: entry.key }
   }
   const text = pemText(bytes)
-  return { ...common, ...keyPair({ cert: text, key: text, where: location }, settings['ssl.key.password']) }
+  return { ...caOptions, ...keyPair({ cert: text, key: text, where: location }, settings['ssl.key.password']) }
 }
 
 /** The certificates of a PEM text, in its order. Throws TlsProblem. */
-export function certificatesIn(pem: string, where: string): readonly X509Certificate[] {
+export function certificatesIn(pem: string, source: string): readonly X509Certificate[] {
   return pemBlocks(pem, type => type.endsWith('CERTIFICATE')).map(block => {
     try {
       return new X509Certificate(block)
     } catch {
-      throw new TlsProblem(`${where} has a certificate that cannot be read`)
+      throw new TlsProblem(`${source} has a certificate that cannot be read`)
     }
   })
 }
@@ -106,19 +106,19 @@ function keyPair(
 
 /** The certificates to trust, as PEM; none when no truststore is set. Throws TlsProblem. */
 export function readTrustAnchors({ disk, readKeystore }: TlsSources, settings: TrustSettings): readonly string[] {
-  const inline = settings['ssl.truststore.certificates']
+  const inlinePem = settings['ssl.truststore.certificates']
   const location = settings['ssl.truststore.location']
-  if (inline === '' && location === '') return []
-  if (inline !== '' && location !== '') {
+  if (inlinePem === '' && location === '') return []
+  if (inlinePem !== '' && location !== '') {
     throw new TlsProblem('ssl.truststore.location and ssl.truststore.certificates are both set: remove one')
   }
-  const name = inline === '' ? 'ssl.truststore.location' : 'ssl.truststore.certificates'
-  const bytes = inline === '' ? readTlsFile(disk, name, location) : Buffer.from(pemOf(disk, name, inline))
+  const name = inlinePem === '' ? 'ssl.truststore.location' : 'ssl.truststore.certificates'
+  const bytes = inlinePem === '' ? readTlsFile(disk, name, location) : Buffer.from(pemOf(disk, name, inlinePem))
   if (!isPem(bytes)) {
-    const where = `${name} ${inline || location}`
-    const { trustAnchors } = inKeystore(where, () => readKeystore(bytes, settings['ssl.truststore.password']))
+    const source = `${name} ${inlinePem || location}`
+    const { trustAnchors } = withKeystoreErrors(source, () => readKeystore(bytes, settings['ssl.truststore.password']))
     if (trustAnchors.length > 0) return trustAnchors
-    throw new TlsProblem(`${where} has no trusted certificate entry: add one with keytool -importcert`)
+    throw new TlsProblem(`${source} has no trusted certificate entry: add one with keytool -importcert`)
   }
   const certificates = pemBlocks(pemText(bytes), type => type.endsWith('CERTIFICATE'))
   if (certificates.length === 0) throw new TlsProblem(`${name} has no certificate ("-----BEGIN CERTIFICATE-----")`)
@@ -134,12 +134,12 @@ export function pemText(bytes: Buffer): string {
   return bytes.toString('latin1').replaceAll('\0', '')
 }
 
-function inKeystore<T>(where: string, read: () => T): T {
+function withKeystoreErrors<T>(source: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
     const { name, message } = error as Error
-    throw name === 'KeystoreError' ? new TlsProblem(`${where} ${message}`) : error
+    throw name === 'KeystoreError' ? new TlsProblem(`${source} ${message}`) : error
   }
 }
 
@@ -160,9 +160,9 @@ function pemOf(disk: Disk, name: string, text: string): string {
 function pemBlocks(text: string, matchesType: (type: string) => boolean): readonly string[] {
   return [...text.matchAll(PEM_BLOCK)]
     .filter(([, type = '']) => matchesType(type))
-    .map(([whole, type = '', body = '']) => {
+    .map(([block, type = '', body = '']) => {
       // The headers of an encrypted key in the old form have to stay as they are.
-      if (body.includes(':')) return `${whole}\n`
+      if (body.includes(':')) return `${block}\n`
       const lines = body.replaceAll(/\s+/g, '').match(/.{1,64}/g) ?? []
       return `-----BEGIN ${type}-----\n${lines.join('\n')}\n-----END ${type}-----\n`
     })

@@ -1,11 +1,11 @@
 // Turns the subject of a client's certificate into a principal, by ssl.principal.mapping.rules.
 import { type JavaRegex, translateJavaRegex } from './java-regex.ts'
 
-/** Kafka's separators; a slash or a comma inside of a rule is written with a backslash. */
-const RULE = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/s
+/** Kafka's rule syntax. A slash or a comma inside a rule is escaped with a backslash. */
+const RULE_PATTERN = /^RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)$/s
 const DEFAULT = 'DEFAULT'
 
-/** Null: the rule does not match. */
+/** Maps a certificate subject to a principal name. Returns null if the rule does not match. */
 type Rule = (subject: string) => string | null
 
 /** Returns the syntax error in the rules, or null if they are valid. */
@@ -18,9 +18,9 @@ export function mappingProblem(text: string): string | null {
   }
 }
 
-/** The first rule whose pattern matches the whole subject decides. Null: none does, which Kafka rejects. */
+/** Builds a mapper that applies the first rule matching the whole subject, or returns null, which Kafka rejects. */
 export function principalMapper(text: string): (subject: string) => string | null {
-  const rules = split(text.trim() || DEFAULT).map(parseRule)
+  const rules = splitRules(text.trim() || DEFAULT).map(parseRule)
   return subject => {
     for (const rule of rules) {
       const name = rule(subject)
@@ -32,7 +32,7 @@ export function principalMapper(text: string): (subject: string) => string | nul
 
 function parseRule(text: string): Rule {
   if (text === DEFAULT) return subject => subject
-  const [, pattern, replacement = '', letters = ''] = RULE.exec(text) ?? []
+  const [, pattern, replacement = '', caseFlag = ''] = RULE_PATTERN.exec(text) ?? []
   if (pattern === undefined) {
     throw new Error(`"${text}" is neither DEFAULT nor RULE:pattern/replacement/, optionally followed by L or U`)
   }
@@ -45,36 +45,36 @@ function parseRule(text: string): Rule {
       { cause: error }
     )
   }
-  const whole = new RegExp(`^(?:${regex.source})$`, 'v')
-  const each = new RegExp(regex.source, 'gv')
+  const anchoredRegex = new RegExp(`^(?:${regex.source})$`, 'v')
+  const globalRegex = new RegExp(regex.source, 'gv')
   const template = templateOf(replacement, regex)
   return subject => {
-    if (!whole.test(subject)) return null
+    if (!anchoredRegex.test(subject)) return null
     // Kafka calls replaceAll, which also replaces a second, empty match of an unanchored pattern.
-    const name = subject.replaceAll(each, template)
-    return letters === 'L' ? name.toLowerCase() : letters === 'U' ? name.toUpperCase() : name
+    const name = subject.replaceAll(globalRegex, template)
+    return caseFlag === 'L' ? name.toLowerCase() : caseFlag === 'U' ? name.toUpperCase() : name
   }
 }
 
-/** Java's replacement syntax as JavaScript's. A reference to a missing group is literal text, as in Kafka. */
+/** Converts a Java replacement string to JavaScript. As in Kafka, a reference to a missing group is literal text. */
 function templateOf(replacement: string, { groupCount, groupNumbers }: JavaRegex): string {
-  return replacement.replaceAll(/\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs, (whole, ...groups: (string | undefined)[]) => {
-    const [escaped, digits, name = ''] = groups
-    if (escaped !== undefined) return escaped === '$' ? '$$' : escaped
+  return replacement.replaceAll(/\\(.)|\$(\d+)|\$\{(\w+)\}|\$/gs, (match, ...groups: (string | undefined)[]) => {
+    const [escapedChar, digits, name = ''] = groups
+    if (escapedChar !== undefined) return escapedChar === '$' ? '$$' : escapedChar
     if (digits === undefined) {
-      if (!groupNumbers.has(name)) throw new Error(`"${replacement}" has ${whole}, which refers to no group`)
+      if (!groupNumbers.has(name)) throw new Error(`"${replacement}" has ${match}, which refers to no group`)
       return `$<g${groupNumbers.get(name)}>`
     }
     let length = digits.length
     while (length > 1 && Number(digits.slice(0, length)) > groupCount) length--
-    const number = Number(digits.slice(0, length))
-    if (number > groupCount) return `$${whole}`
-    return `${number === 0 ? '$&' : `$<g${number}>`}${digits.slice(length)}`
+    const groupNumber = Number(digits.slice(0, length))
+    if (groupNumber > groupCount) return `$${match}`
+    return `${groupNumber === 0 ? '$&' : `$<g${groupNumber}>`}${digits.slice(length)}`
   })
 }
 
 /** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT` separates rules. */
-function split(text: string): readonly string[] {
+function splitRules(text: string): readonly string[] {
   const rules = text.split(/,\s*(?=RULE:|DEFAULT\s*(?:,|$))/).map(rule => rule.trim())
   return rules.filter(rule => rule !== '')
 }

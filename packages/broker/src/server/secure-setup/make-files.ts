@@ -32,7 +32,7 @@ export interface SecureFiles {
   readonly clientProperties: string
   readonly kcat: string
   readonly token: string
-  /** Exists in setups that get the strict defaults. Earlier ones keep the behaviour that they were created with. */
+  /** A marker file that enables the strict defaults. Setups created without it keep their original behaviour. */
   readonly strict: string
 }
 
@@ -42,18 +42,18 @@ export function newPassword(): string {
 }
 
 export function filesIn(directory: string): SecureFiles {
-  const at = (name: string): string => path.join(path.resolve(directory), name)
+  const pathOf = (name: string): string => path.join(path.resolve(directory), name)
   return {
     directory: path.resolve(directory),
-    authority: at('ca.pem'),
-    authorityKey: at('ca.key'),
-    broker: at('broker.pem'),
-    users: at('users'),
-    password: at('admin.password'),
-    clientProperties: at('admin.properties'),
-    kcat: at('admin.kcat.conf'),
-    token: at('admin.token'),
-    strict: at('strict')
+    authority: pathOf('ca.pem'),
+    authorityKey: pathOf('ca.key'),
+    broker: pathOf('broker.pem'),
+    users: pathOf('users'),
+    password: pathOf('admin.password'),
+    clientProperties: pathOf('admin.properties'),
+    kcat: pathOf('admin.kcat.conf'),
+    token: pathOf('admin.token'),
+    strict: pathOf('strict')
   }
 }
 
@@ -68,32 +68,32 @@ export interface SecureFilesOptions {
   readonly mechanism?: string | undefined
 }
 
-type Write = (file: string, text: string) => void
+type WriteFile = (file: string, text: string) => void
 
 /** Existing files are kept. Returns the names of the files written. Rejects with filesystem errors. */
 export async function makeFiles(options: SecureFilesOptions): Promise<readonly string[]> {
   const { directory, hosts, nowMs: fromMs, isRenewal } = options
   const files = filesIn(directory)
-  const written: string[] = []
+  const writtenFiles: string[] = []
   fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
   const write = (file: string, text: string, mode = OWNER_ONLY_MODE): void => {
     // Write and rename, so that a broker never reads a partial file and the mode always applies.
     fs.writeFileSync(`${file}.new`, text, { mode })
     fs.renameSync(`${file}.new`, file)
-    written.push(path.basename(file))
+    writtenFiles.push(path.basename(file))
   }
   const exists = (file: string): boolean => fs.existsSync(file)
   if (!exists(files.authority)) {
-    const authority = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: CA_VALIDITY_DAYS })
-    write(files.authorityKey, authority.key)
-    write(files.authority, authority.certificate, 0o644)
+    const ca = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: CA_VALIDITY_DAYS })
+    write(files.authorityKey, ca.key)
+    write(files.authority, ca.certificate, 0o644)
   }
   if (!exists(files.broker) || isRenewal) {
     const authority = readCa(files)
     // Keep the old names, which clients may still use.
-    const all = [...new Set([...certificateHosts(files.broker), ...hosts])]
-    const commonName = all[0] ?? 'broker'
-    const server = makeCertificate({ commonName, authority, hosts: all, fromMs, days: SERVER_VALIDITY_DAYS })
+    const allHosts = [...new Set([...certificateHosts(files.broker), ...hosts])]
+    const commonName = allHosts[0] ?? 'broker'
+    const server = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
     write(files.broker, server.key + server.certificate)
   }
   // The users file may be removed once it is applied. A new password would then replace the only copy of the valid one.
@@ -101,16 +101,18 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   if (!hasAdmin) await makeAdmin(files, write, options.mechanism ?? SCRAM_MECHANISMS[0])
   else updateClientConfigPaths(files, write, options.mechanism)
   if (!exists(files.token)) write(files.token, `${randomBytes(32).toString('hex')}\n`)
-  return written
+  return writtenFiles
 }
 
 /** The client config files contain absolute paths, which change after a restore. */
-function updateClientConfigPaths(files: SecureFiles, write: Write, requested: string | undefined): void {
-  const all = [files.password, files.clientProperties, files.kcat]
-  if (!all.every(file => fs.existsSync(file))) return
+function updateClientConfigPaths(files: SecureFiles, write: WriteFile, requestedMechanism: string | undefined): void {
+  const clientFiles = [files.password, files.clientProperties, files.kcat]
+  if (!clientFiles.every(file => fs.existsSync(file))) return
   const password = fs.readFileSync(files.password, 'utf8')
   const mechanism =
-    requested ?? /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ?? SCRAM_MECHANISMS[0]
+    requestedMechanism ??
+    /^sasl\.mechanism=(.+)$/m.exec(fs.readFileSync(files.kcat, 'utf8'))?.[1] ??
+    SCRAM_MECHANISMS[0]
   for (const [file, text] of [
     [files.clientProperties, javaClientConfig(files, password, mechanism)],
     [files.kcat, kcatConfig(files, password, mechanism)]
@@ -123,13 +125,13 @@ function readCa({ authority, authorityKey }: SecureFiles): KeyAndCertificate {
   return { certificate: fs.readFileSync(authority, 'utf8'), key: fs.readFileSync(authorityKey, 'utf8') }
 }
 
-async function makeAdmin(files: SecureFiles, write: Write, mechanism: string): Promise<void> {
+async function makeAdmin(files: SecureFiles, write: WriteFile, mechanism: string): Promise<void> {
   const password = newPassword()
-  const lines = SCRAM_MECHANISMS.map(async each => {
+  const lines = SCRAM_MECHANISMS.map(async scramMechanism => {
     const salt = randomBytes(SALT_BYTES)
-    const salted = await saltedPassword(each, { password, salt, iterations: ITERATIONS })
-    const [saltText, saltedText] = [salt, salted].map(bytes => bytes.toString('base64'))
-    return `${each}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
+    const saltedBytes = await saltedPassword(scramMechanism, { password, salt, iterations: ITERATIONS })
+    const [saltText, saltedText] = [salt, saltedBytes].map(bytes => bytes.toString('base64'))
+    return `${scramMechanism}=[name=${ADMIN},iterations=${ITERATIONS},salt="${saltText}",saltedpassword="${saltedText}"]\n`
   })
   const users = `# Each line is applied once.\n${(await Promise.all(lines)).join('')}`
   // A new password in an existing setup does not change its defaults.

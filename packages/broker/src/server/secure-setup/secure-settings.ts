@@ -4,30 +4,31 @@ import os from 'node:os'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '../../config/index.ts'
 import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
 
-const REGISTRY = 'schema.registry.listener'
+const REGISTRY_LISTENER = 'schema.registry.listener'
 const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
 
-/** The settings that the operator has not given. Listeners without a protocol of their own get SASL_SSL. */
+/** Secure defaults for the settings that the operator has not set. Listeners without a protocol get SASL_SSL. */
 export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
   const { values, sources, presets, ofListeners } = config
-  // The image opens the registry's port by default, which is not the operator's choice.
+  // The container image opens the registry's port by default, which is not the operator's choice.
   const isConfigured = (name: string): boolean =>
-    ofListeners.has(name) || (sources.has(name as never) && !(name === REGISTRY && presets.has(REGISTRY)))
-  const secured = (texts: readonly string[]): string =>
+    ofListeners.has(name) ||
+    (sources.has(name as never) && !(name === REGISTRY_LISTENER && presets.has(REGISTRY_LISTENER)))
+  const withSaslSsl = (texts: readonly string[]): string =>
     texts
       .map(text => (text.includes('://') ? text.replace(/^PLAINTEXT:/i, 'SASL_SSL:') : `SASL_SSL://${text}`))
       .join(',')
   // A Kafka listener named ADMIN shares the prefix of the admin port, and must keep its client authentication.
   const isShared = (name: string): boolean =>
     name === ADMIN_CLIENT_AUTH && config.listeners.some(listener => listener.name === 'ADMIN')
-  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isConfigured(name) && !isShared(name))
-  const isRegistrySecured = isConfigured(REGISTRY) && fs.existsSync(files.strict)
+  const unsetSettings = Object.entries(settingsFor(files)).filter(([name]) => !isConfigured(name) && !isShared(name))
+  const isRegistrySecured = isConfigured(REGISTRY_LISTENER) && fs.existsSync(files.strict)
   return {
-    ...Object.fromEntries(missing),
-    ...(isRegistrySecured && { [REGISTRY]: overTls(values[REGISTRY]) }),
-    listeners: secured(values.listeners),
-    'admin.listener': overTls(values['admin.listener']),
-    'advertised.listeners': secured(values['advertised.listeners'])
+    ...Object.fromEntries(unsetSettings),
+    ...(isRegistrySecured && { [REGISTRY_LISTENER]: withHttps(values[REGISTRY_LISTENER]) }),
+    listeners: withSaslSsl(values.listeners),
+    'admin.listener': withHttps(values['admin.listener']),
+    'advertised.listeners': withSaslSsl(values['advertised.listeners'])
   }
 }
 
@@ -36,13 +37,13 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
  */
 export function openListeners(config: Config): readonly string[] {
   const { listeners, protocols } = config
-  const map = 'listener.security.protocol.map'
+  const mapSetting = 'listener.security.protocol.map'
   return listeners.flatMap(({ name, host, port }, i) => {
     if (name === 'PLAINTEXT') return []
     const text = `${name}://${host}:${port}`
     const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['ssl.client.auth']
     if (protocols[i] === 'PLAINTEXT')
-      return [`${text} has neither TLS nor authentication: map it to SASL_SSL in ${map}`]
+      return [`${text} has neither TLS nor authentication: map it to SASL_SSL in ${mapSetting}`]
     const allowsAnonymous = protocols[i] === 'SSL' && clientAuth !== 'required'
     return allowsAnonymous
       ? [`${text} does not authenticate clients: use SASL_SSL, or set ssl.client.auth=required`]
@@ -63,10 +64,10 @@ export function lackingSuperUsers({ values }: Config, files: SecureFiles): reado
 
 /** A listener port and SASL mechanism for `admin`; null if no listener accepts passwords over TLS. */
 export function passwordLogin(config: Config): { readonly port: number; readonly mechanism: string } | null {
-  for (const [at, { name, port }] of config.listeners.entries()) {
-    if (config.protocols[at] !== 'SASL_SSL') continue
-    const enabled = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['sasl.enabled.mechanisms']
-    const mechanism = PASSWORD_MECHANISMS.find(each => enabled.includes(each))
+  for (const [index, { name, port }] of config.listeners.entries()) {
+    if (config.protocols[index] !== 'SASL_SSL') continue
+    const enabledMechanisms = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['sasl.enabled.mechanisms']
+    const mechanism = PASSWORD_MECHANISMS.find(each => enabledMechanisms.includes(each))
     if (mechanism !== undefined) return { port, mechanism }
   }
   return null
@@ -83,7 +84,7 @@ export function settingsFor(files: SecureFiles): Readonly<Record<string, string>
     'admin.tokens.file': files.token,
     'admin.users': `${ADMIN}:admin`,
     // The registry's own port is unauthenticated; the admin port serves the same API.
-    [REGISTRY]: 'none',
+    [REGISTRY_LISTENER]: 'none',
     ...(fs.existsSync(files.strict) && STRICT_SETTINGS)
   }
 }
@@ -97,8 +98,8 @@ const STRICT_SETTINGS = {
   [ADMIN_CLIENT_AUTH]: 'none'
 }
 
-/** A listener with an explicit scheme, or a disabled one, is unchanged. */
-function overTls(listener: string): string {
+/** Prefixes a listener with https://, unless it has an explicit scheme or is disabled. */
+function withHttps(listener: string): string {
   return /:\/\/|^(none)?$/i.test(listener) ? listener : `https://${listener}`
 }
 
@@ -109,6 +110,6 @@ export function hostsOf(config: Pick<Config, 'listeners' | 'advertised'>): reado
 
 /** The hosts in `listeners` and `advertised.listeners`. */
 export function toldHosts({ listeners, advertised }: Pick<Config, 'listeners' | 'advertised'>): readonly string[] {
-  const known = [...advertised, ...listeners].map(({ host }) => host).filter(host => !/^(|0\.0\.0\.0|::)$/.test(host))
-  return [...new Set(known)]
+  const hosts = [...advertised, ...listeners].map(({ host }) => host).filter(host => !/^(|0\.0\.0\.0|::)$/.test(host))
+  return [...new Set(hosts)]
 }

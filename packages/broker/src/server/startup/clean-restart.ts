@@ -12,9 +12,9 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
  */
 export function isCleanRestart(directories: readonly LogDirectory[], image: MetadataImage, nodeId: number): boolean {
   if (!directories.every(({ cleanStart }) => cleanStart)) return false
-  if ([...image.brokers.keys()].every(other => other === nodeId)) return true
+  if ([...image.brokers.keys()].every(brokerId => brokerId === nodeId)) return true
   const { epoch = -1, hasEpochMarker = false } = image.brokers.get(nodeId) ?? {}
-  // A marker of an earlier release names no registration. It counts only if such a release made the latest one.
+  // An older release's marker has no broker epoch. It is valid only if such a release made the latest registration.
   const isLatest = directories.every(
     ({ previousBrokerEpoch: marker }) => marker === markerOf(epoch) || (!hasEpochMarker && marker < markerOf(-1))
   )

@@ -19,8 +19,8 @@ export function tuneGc(nodeOptions: string): void {
 }
 
 /**
- * For a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run a major GC for
- * every 10 MB of a download. The flag is only measured on that version.
+ * Sets the GC flag for a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run
+ * a major GC for every 10 MB of a download. The flag is only measured on that version.
  */
 export function tuneGcForDownloads(): void {
   if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
@@ -29,8 +29,8 @@ export function tuneGcForDownloads(): void {
 /** V8 reads the maximum size only at startup, but reads the growth factor on every collection. */
 function limitYoungGeneration(): void {
   const observer = new PerformanceObserver(() => {
-    const young = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
-    if (young === undefined || young.space_size < YOUNG_BYTES_MAX) return
+    const newSpace = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
+    if (newSpace === undefined || newSpace.space_size < YOUNG_BYTES_MAX) return
     setFlagsFromString('--semi-space-growth-factor=1')
     observer.disconnect()
   })

@@ -18,14 +18,14 @@ import { throwIfAborted } from './start-failure.ts'
 
 /** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
 const HANDSHAKE_TIMEOUT_MS = 500
-/** The only voter needs no peer to start, so a missed response would let it serve beside the cluster of its seeds. */
+/** The timeout for a sole voter. It can start alone, so a missed response could leave two clusters running. */
 const ONLY_VOTER_HANDSHAKE_TIMEOUT_MS = 3_000
 
 export interface IdentityOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly prng: Prng
-  /** The log is created on first use. */
+  /** Returns the logger, which is created on first use. */
   readonly log: () => Log
   readonly cancelled?: AbortSignal | null
   /** The inter-broker transport. Default: according to the settings. */
@@ -77,54 +77,54 @@ async function joinOrCreate(config: Config, lookup: IdentityLookup): Promise<Con
   const { sockets = await peerSockets(config, lookup) } = lookup
   const { findCluster } = await import('../../cluster/cluster-bootstrap.ts')
   const hint = cluster.presumedSelf === undefined ? '' : `; if this is the only broker, remove ${seedSetting}`
-  const found = await findCluster({
+  const discovery = await findCluster({
     clock,
     prng,
     sockets,
     ...cluster,
     listen: fixedAddress(cluster),
     nodeId,
-    onWaiting: what => log().info(`waiting for the cluster: ${what}${hint}`, { event: 'cluster_awaited' }),
+    onWaiting: reason => log().info(`waiting for the cluster: ${reason}${hint}`, { event: 'cluster_awaited' }),
     checkCancelled: () => throwIfAborted(cancelled)
   })
-  if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {
-    const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
+  if (discovery.clusterId !== null && !['', discovery.clusterId].includes(values['cluster.id'])) {
+    const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${discovery.clusterId}`
     throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
   }
   // A single seed that is this broker itself cannot show that there is no cluster.
-  if (found.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, lookup)
-  return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
+  if (discovery.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, lookup)
+  return withIdentity(config, { ...discovery, isJoining: discovery.clusterId !== null })
 }
 
-/** For a broker without metadata whose settings name no other broker. It rejoins a cluster that dials it. */
+/** Identifies a broker that has neither metadata nor seeds. If its former cluster connects to it, it rejoins. */
 async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<Config> {
   const { clock, log, own, nodeId, cancelled = null } = lookup
   const { values, cluster } = config
   const listen = fixedAddress(cluster)
   const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
-  const standalone = withIdentity(config, { nodeId, isJoining: false })
-  if (listen === null || waitMs === 0) return standalone
+  const standaloneConfig = withIdentity(config, { nodeId, isJoining: false })
+  if (listen === null || waitMs === 0) return standaloneConfig
   const { sockets = await peerSockets(config, lookup) } = lookup
   const { awaitCaller, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
   const checkCancelled = (): void => throwIfAborted(cancelled)
   const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
-  if (caller === null) return standalone
-  const ownId = standalone.values['node.id']
+  if (caller === null) return standaloneConfig
+  const localNodeId = standaloneConfig.values['node.id']
   const clusterId = own?.clusterId ?? (values['cluster.id'] || caller.cluster)
-  if (expectedNodeId(caller) !== ownId || caller.cluster !== clusterId) {
-    const mismatch = `${describeCaller(caller)}, but this is broker ${ownId}${caller.cluster === clusterId ? '' : ` of cluster ${clusterId}`}`
-    const rejoin = `to replace that broker, start on an empty log.dirs with node.id=${expectedNodeId(caller)} and cluster.join=${caller.address}`
-    throw new Error(`${mismatch}: ${rejoin}; for a separate cluster, use another cluster.listener`)
+  if (expectedNodeId(caller) !== localNodeId || caller.cluster !== clusterId) {
+    const mismatch = `${describeCaller(caller)}, but this is broker ${localNodeId}${caller.cluster === clusterId ? '' : ` of cluster ${clusterId}`}`
+    const rejoinHint = `to replace that broker, start on an empty log.dirs with node.id=${expectedNodeId(caller)} and cluster.join=${caller.address}`
+    throw new Error(`${mismatch}: ${rejoinHint}; for a separate cluster, use another cluster.listener`)
   }
   if (nodeId === null && values['cluster.id'] === '') {
-    const remedy = `to replace that broker, start with node.id=${ownId}; for a separate cluster, use another cluster.listener`
+    const remedy = `to replace that broker, start with node.id=${localNodeId}; for a separate cluster, use another cluster.listener`
     throw new Error(`${describeCaller(caller)}, and no setting shows that this is that broker: ${remedy}`)
   }
   const message = `${describeCaller(caller)}: this broker has lost its metadata, and rejoins that cluster`
   log().warn(message, { event: 'cluster_rejoined' })
-  const seeded = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
-  if (own !== null) return withIdentity(seeded, { nodeId, isJoining: true })
-  return joinOrCreate(seeded, { ...lookup, nodeId: ownId })
+  const configWithSeed = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
+  if (own !== null) return withIdentity(configWithSeed, { nodeId, isJoining: true })
+  return joinOrCreate(configWithSeed, { ...lookup, nodeId: localNodeId })
 }
 
 /** The default inter-broker port on the loopback interface, as with `npm start`, whose first start should not wait. */
@@ -145,8 +145,12 @@ interface ResolvedIdentity {
 
 function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: ResolvedIdentity): Config {
   const { values, cluster } = config
-  const own = { 'node.id': nodeId ?? values['node.id'], 'cluster.id': clusterId ?? values['cluster.id'] }
-  return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
+  const identitySettings = { 'node.id': nodeId ?? values['node.id'], 'cluster.id': clusterId ?? values['cluster.id'] }
+  return Object.freeze({
+    ...config,
+    values: Object.freeze({ ...values, ...identitySettings }),
+    cluster: { ...cluster, isJoining }
+  })
 }
 
 /** Whether the directories have a metadata log, or the copy from which it is restored. */

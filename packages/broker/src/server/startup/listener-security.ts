@@ -13,7 +13,7 @@ type ListenerSecurityOptions = BrokerContext & Pick<Running, 'controller'>
 
 export class ListenerSecurity {
   readonly #options: ListenerSecurityOptions & Pick<CertificateReloaderOptions, 'image'>
-  readonly #certificates = new Map<string, CertificateReloader>()
+  readonly #certificateReloaders = new Map<string, CertificateReloader>()
   readonly #authenticators = new Map<string, Authenticate>()
 
   constructor(options: ListenerSecurityOptions) {
@@ -41,7 +41,7 @@ export class ListenerSecurity {
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
       const probe = bindTls(metrics, log.named('net'), name)
-      this.#certificates.set(name, await CertificateReloader.open(name, { ...this.#options, probe }))
+      this.#certificateReloaders.set(name, await CertificateReloader.open(name, { ...this.#options, probe }))
     }
   }
 
@@ -57,15 +57,15 @@ export class ListenerSecurity {
 
   /** Null: the listener does not use TLS. */
   acceptorOf(listener: string): Acceptor | null {
-    return this.#certificates.get(listener)?.acceptor ?? null
+    return this.#certificateReloaders.get(listener)?.acceptor ?? null
   }
 
   /** Applies changed TLS settings and files. */
   reload(): void {
-    for (const certificate of this.#certificates.values()) certificate.reload()
+    for (const reloader of this.#certificateReloaders.values()) reloader.reload()
   }
 
   stop(): void {
-    for (const certificate of this.#certificates.values()) certificate.stop()
+    for (const reloader of this.#certificateReloaders.values()) reloader.stop()
   }
 }

@@ -20,9 +20,9 @@ export async function portProblem(configs: readonly Config[], clock: Clock): Pro
   return null
 }
 
-/** The configured id, else the stored one, else a new one. A broker that is given it joins no other cluster. */
+/** The configured cluster id, else the stored id, else a new id. Brokers started with it join no other cluster. */
 export function localClusterId(configs: readonly Config[], disk: Disk, prng: Prng): string {
   const directories = configs.flatMap(({ values }) => values['log.dirs'])
-  const [stored] = directories.flatMap(directory => identityIn(disk, [directory])?.clusterId ?? [])
-  return configs[0]?.values['cluster.id'] || (stored ?? randomUuid(prng))
+  const [storedId] = directories.flatMap(directory => identityIn(disk, [directory])?.clusterId ?? [])
+  return configs[0]?.values['cluster.id'] || (storedId ?? randomUuid(prng))
 }

@@ -49,22 +49,22 @@ export interface ClaimedDirectories {
  */
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
   const { disk, clock, prng, log, cluster } = options
-  const claimed = claim(options)
-  const { home, newPaths } = claimed
+  const claimedDirs = openAndClaim(options)
+  const { home, newPaths } = claimedDirs
   if (cluster.listener === null)
-    return { ...claimed, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
+    return { ...claimedDirs, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
   const { directoryId, formerIds = [] } = await repairLostVote({
     ...options,
     home,
     isJoining: cluster.isJoining,
     isNewDirectory: newPaths.has(home.logDirectory),
     newId: () => randomUuid(prng),
-    onDamage: what => log.error(what, { event: 'metadata_damaged' })
+    onDamage: message => log.error(message, { event: 'metadata_damaged' })
   })
   if (newPaths.has(home.logDirectory) && !cluster.isJoining)
     recordClusterCreation(disk, home.logDirectory, clock.wallMs())
-  const directoryIds = new Map(claimed.directoryIds).set(home.logDirectory, directoryId)
-  return { ...claimed, directoryIds, formerIds, clusterCreatedMs: clusterCreatedMs(disk, home.logDirectory) }
+  const directoryIds = new Map(claimedDirs.directoryIds).set(home.logDirectory, directoryId)
+  return { ...claimedDirs, directoryIds, formerIds, clusterCreatedMs: clusterCreatedMs(disk, home.logDirectory) }
 }
 
 interface ClaimOptions {
@@ -86,7 +86,7 @@ export function checkLogDirs(disk: Disk, values: ConfigValues): void {
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
 }
 
-function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
+function openAndClaim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
   const { disk, prng, log, values, cluster, opened } = options
   checkLogDirs(disk, values)
   const mounts = new MountCheck({
@@ -150,10 +150,10 @@ export function markAsDecommissioned(disk: Disk, directories: readonly LogDirect
 }
 
 function checkNotDecommissioned(disk: Disk, paths: readonly string[]): void {
-  const left = paths.map(path => `${path}/${DECOMMISSIONED_FILE}`).find(file => disk.exists(file))
-  if (left === undefined) return
+  const markerFile = paths.map(path => `${path}/${DECOMMISSIONED_FILE}`).find(file => disk.exists(file))
+  if (markerFile === undefined) return
   const remedy = 'start on an empty log.dirs, or delete this file to rejoin'
-  throw new Error(`this broker was removed from its cluster (see ${left}): ${remedy}`)
+  throw new Error(`this broker was removed from its cluster (see ${markerFile}): ${remedy}`)
 }
 
 /** A log directory that is offline until the next start. */
@@ -174,13 +174,13 @@ function openDirectories(
   opened: LogDirectory[],
   mounts: MountCheck
 ): readonly FailedDirectory[] {
-  const failed: FailedDirectory[] = []
+  const failedDirectories: FailedDirectory[] = []
   let firstError: DiskError | null = null
   for (const path of paths) {
-    const unmounted = mounts.problem(path)
-    if (unmounted !== null) {
-      failed.push({ path, error: unmounted })
-      firstError ??= new DiskError({ code: 'ENOENT', operation: 'open', path, message: unmounted })
+    const mountProblem = mounts.problem(path)
+    if (mountProblem !== null) {
+      failedDirectories.push({ path, error: mountProblem })
+      firstError ??= new DiskError({ code: 'ENOENT', operation: 'open', path, message: mountProblem })
       continue
     }
     try {
@@ -195,12 +195,12 @@ function openDirectories(
       if (opened.at(-1)?.path === path) opened.pop()?.release()
       const remedy = 'repair or mount it and restart, or remove it from log.dirs'
       const message = `log directory ${path} cannot be used (${error.message}): ${remedy}`
-      failed.push({ path, error: message })
+      failedDirectories.push({ path, error: message })
       firstError ??= new DiskError({ code: error.code, operation: error.operation, path, cause: error, message })
     }
   }
   if (firstError !== null && !opened.some(directory => holdsMetadata(disk, directory))) throw firstError
-  return failed
+  return failedDirectories
 }
 
 /**

@@ -25,31 +25,34 @@ export interface PortSources {
 /** Logs the ports, and returns a function that lists them with the current dynamic settings. */
 export function announcePorts(
   { config, log }: { readonly config: Config; readonly log: Log },
-  bound: BoundPorts,
-  running: PortSources
+  boundPorts: BoundPorts,
+  sources: PortSources
 ): () => readonly OpenPort[] {
-  const list = (): readonly OpenPort[] => openPorts(config, bound, running)
-  for (const { name, ...port } of list()) {
+  const listPorts = (): readonly OpenPort[] => openPorts(config, boundPorts, sources)
+  for (const { name, ...port } of listPorts()) {
     const { encryption, authentication } = port
     const message = `${name} listens on ${listenText(port)}; encryption: ${encryption}; authentication: ${authentication}`
     log.info(message, { event: 'port_open', listener: name, ...port })
   }
-  return list
+  return listPorts
 }
 
-function openPorts(config: Config, bound: BoundPorts, { controller, peers }: PortSources): readonly OpenPort[] {
+function openPorts(config: Config, boundPorts: BoundPorts, { controller, peers }: PortSources): readonly OpenPort[] {
   const { values } = config
   const layers = dynamicLayers(config, controller.image)
-  const describe = (name: string, { host, port }: Address, isTls: boolean, login: string | null): OpenPort => {
+  const describePort = (name: string, { host, port }: Address, isTls: boolean, login: string | null): OpenPort => {
     const clientAuth = isTls ? resolveListener(config, layers, name)['ssl.client.auth'] : 'none'
-    const required = [...(clientAuth === 'required' ? ['client certificate'] : []), ...(login === null ? [] : [login])]
-    return { name, host, port, encryption: isTls ? 'TLS' : 'none', authentication: required.join(' and ') || 'none' }
+    const authMethods = [
+      ...(clientAuth === 'required' ? ['client certificate'] : []),
+      ...(login === null ? [] : [login])
+    ]
+    return { name, host, port, encryption: isTls ? 'TLS' : 'none', authentication: authMethods.join(' and ') || 'none' }
   }
-  const ports = config.listeners.map(({ name }, at) => {
-    const protocol = config.protocols[at] ?? 'PLAINTEXT'
+  const ports = config.listeners.map(({ name }, index) => {
+    const protocol = config.protocols[index] ?? 'PLAINTEXT'
     const mechanisms = resolveListener(config, layers, name)['sasl.enabled.mechanisms']
     const login = protocol.startsWith('SASL_') ? `SASL (${mechanisms.join(', ')})` : null
-    return describe(name, bound.kafka[at] as Address, protocol.endsWith('SSL'), login)
+    return describePort(name, boundPorts.kafka[index] as Address, protocol.endsWith('SSL'), login)
   })
   const clusterPort = parseAddress(peers.address)?.port
   const { listener, advertised } = config.cluster
@@ -64,14 +67,14 @@ function openPorts(config: Config, bound: BoundPorts, { controller, peers }: Por
     })
   }
   const login = 'password or token'
-  if (bound.admin !== null) {
+  if (boundPorts.admin !== null) {
     const isTls = config.adminListener?.isTls === true
-    ports.push(describe('ADMIN', bound.admin, isTls, values['admin.users'].length > 0 ? login : null))
+    ports.push(describePort('ADMIN', boundPorts.admin, isTls, values['admin.users'].length > 0 ? login : null))
   }
-  if (bound.schemaRegistry !== null) {
+  if (boundPorts.schemaRegistry !== null) {
     const isTls = config.schemaRegistryListener?.isTls === true
-    const required = values['schema.registry.login.required'] ? login : null
-    ports.push(describe('SCHEMA_REGISTRY', bound.schemaRegistry, isTls, required))
+    const authMethods = values['schema.registry.login.required'] ? login : null
+    ports.push(describePort('SCHEMA_REGISTRY', boundPorts.schemaRegistry, isTls, authMethods))
   }
   return ports
 }
@@ -92,18 +95,18 @@ export interface ReachOptions {
   readonly isContainer: boolean
 }
 
-/** With an unreachable advertised address, clients would bootstrap and then fail. */
+/** Warns about unreachable advertised addresses, with which clients would bootstrap and then fail. */
 export async function warnOfUnreachable(
   listeners: readonly AdvertisedListener[],
   { clock, log, isRunning, isContainer }: ReachOptions
 ): Promise<void> {
   for (const { name, listener, hasAdvertisedHost } of listeners) {
     if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue
-    const why = await connectionProblem(listener.advertised, clock)
-    if (why === null || !isRunning()) continue
+    const problem = await connectionProblem(listener.advertised, clock)
+    if (problem === null || !isRunning()) continue
     const address = addressText(listener.advertised)
-    const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${why}): clients will connect and then fail; set advertised.listeners to an address they can reach`
-    log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: why })
+    const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${problem}): clients will connect and then fail; set advertised.listeners to an address they can reach`
+    log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: problem })
   }
 }
 

@@ -20,17 +20,17 @@ export async function seedUsers({
   const source = hasFile ? `scram.users.file ${path}` : 'KAFKA_CLIENT_USERS'
   const users = await parseInitialUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
   if ('problem' in users) throw new Error(`${source}: ${users.problem}`)
-  const pending = (): readonly InitialUser[] =>
+  const pendingUsers = (): readonly InitialUser[] =>
     users.filter(({ id }) => !image.configsOf('broker', SEEDED_USERS_RESOURCE).has(id))
-  if (pending().length === 0) return
-  const skipped = await controller.execute<readonly InitialUser[] | string>(
+  if (pendingUsers().length === 0) return
+  const skippedUsers = await controller.execute<readonly InitialUser[] | string>(
     'alter_scram_users',
     () => {
-      const lines = pending()
+      const lines = pendingUsers()
       const mayAdd = isMerged || image.scramUsers.size === 0
-      const added = lines.filter(({ user }) => mayAdd && image.scramUsers.mechanismsOf(user).length === 0)
+      const newUsers = lines.filter(({ user }) => mayAdd && image.scramUsers.mechanismsOf(user).length === 0)
       const records = [
-        ...added.map(
+        ...newUsers.map(
           ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })
         ),
         ...lines.map(
@@ -43,12 +43,12 @@ export async function seedUsers({
           })
         )
       ]
-      return { records, respond: () => lines.filter(line => !added.includes(line)) }
+      return { records, respond: () => lines.filter(line => !newUsers.includes(line)) }
     },
     ({ errorMessage }) => errorMessage
   )
-  if (typeof skipped === 'string') throw new Error(`${source}: the users cannot be added: ${skipped}`)
-  for (const user of isMerged ? new Set(skipped.map(each => each.user)) : []) {
+  if (typeof skippedUsers === 'string') throw new Error(`${source}: the users cannot be added: ${skippedUsers}`)
+  for (const user of isMerged ? new Set(skippedUsers.map(each => each.user)) : []) {
     log.warn(`user ${user} exists and keeps its password: the one in ${hasFile ? path : source} does not work`, {
       event: 'user_not_seeded'
     })

@@ -10,7 +10,7 @@ export interface SocketError extends NodeJS.ErrnoException {
 type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> & Partial<Pick<Config, 'cluster'>>
 
 export function startFailure(error: unknown, config: HttpListeners): string {
-  return `the broker cannot start: ${error instanceof DiskError ? error.message : reason(error as SocketError, config)}`
+  return `the broker cannot start: ${error instanceof DiskError ? error.message : socketErrorMessage(error as SocketError, config)}`
 }
 
 /** The option that sets `port`, and the separator between that option and the address. */
@@ -24,20 +24,20 @@ function optionOf(
   return ['--listeners', ' PLAINTEXT://']
 }
 
-function reason({ code, message, address = '', port }: SocketError, config: HttpListeners): string {
+function socketErrorMessage({ code, message, address = '', port }: SocketError, config: HttpListeners): string {
   if (port === undefined) return message
   const [option, separator] = optionOf(port, config)
   const host = /^(::|0\.0\.0\.0|)$/.test(address) ? '' : address.includes(':') ? `[${address}]` : address
-  const other = (free: number): string => `${option}${separator}${host}:${free}`
+  const optionForPort = (newPort: number): string => `${option}${separator}${host}:${newPort}`
   if (code === 'EADDRINUSE') {
-    const holder = option === '--listeners' ? 'Apache Kafka' : 'another web server'
+    const likelyOwner = option === '--listeners' ? 'Apache Kafka' : 'another web server'
     return (
-      `port ${port} is in use${host === '' ? '' : ` on ${host}`}, perhaps by another StreamBus or ${holder}. Stop it ` +
-      `(\`lsof -i :${port}\` shows what it is), or take another port: ${other(port < 50_000 ? port + 10_000 : port - 10_000)}`
+      `port ${port} is in use${host === '' ? '' : ` on ${host}`}, perhaps by another StreamBus or ${likelyOwner}. Stop it ` +
+      `(\`lsof -i :${port}\` shows what it is), or take another port: ${optionForPort(port < 50_000 ? port + 10_000 : port - 10_000)}`
     )
   }
   if (code === 'EACCES')
-    return `port ${port} requires root privileges: use one above 1023, such as ${other(port + 8000)}`
+    return `port ${port} requires root privileges: use one above 1023, such as ${optionForPort(port + 8000)}`
   if (code === 'EADDRNOTAVAIL') {
     return `this machine has no address ${address}: ${option} must name one of its own, or none for all of them (:${port})`
   }
@@ -53,6 +53,6 @@ export class StartCancelled extends Error {
   }
 }
 
-export function throwIfAborted(cancelled: AbortSignal | null): void {
-  if (cancelled?.aborted === true) throw new StartCancelled()
+export function throwIfAborted(signal: AbortSignal | null): void {
+  if (signal?.aborted === true) throw new StartCancelled()
 }

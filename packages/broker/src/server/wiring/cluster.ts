@@ -36,7 +36,7 @@ import type { ContextWith, StorageContext } from './context.ts'
 import type { MetadataParts } from './running.ts'
 
 /** An idle follower fetches twice a second. With a shorter session timeout, the controller fences a hung follower. */
-const FOLLOWER_SILENCE_MS_MIN = 1_000
+const FOLLOWER_TIMEOUT_MS_MIN = 1_000
 /** Kafka's replica.fetch.response.max.bytes. A response, including its headers, fits in a reusable 8 MiB buffer. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
 /** Kafka's replica.fetch.max.bytes. */
@@ -68,7 +68,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
     sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
       lagMsMax: settings()['replica.lag.time.max.ms'],
-      sessionTimeoutMs: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_SILENCE_MS_MIN),
+      sessionTimeoutMs: Math.max(settings()['broker.session.timeout.ms'], FOLLOWER_TIMEOUT_MS_MIN),
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,
       purgeWaitMsMax: settings()['log.cleaner.replica.wait.max.ms'],

@@ -28,7 +28,7 @@ import type { HttpAccess } from '../../security/acl/http-access.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
 /** Health checks write to the disk, so their result is cached for this long. */
-const CHECKS_MS = 10_000
+const HEALTH_CACHE_MS = 10_000
 
 /** The parts of the running broker that the console uses in addition to the read-only view. */
 export interface RunningParts extends AdminParts {
@@ -57,9 +57,9 @@ export class WebConsole {
   readonly #options: WebConsoleOptions
   #api: Promise<ConsoleApi> | null = null
   /** Each caller has its own ConsoleApi, because it keeps the previous sample for computing topic rates. */
-  readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
+  readonly #apisByCaller = new WeakMap<HttpAccess, ConsoleApi>()
   #catalogue: ConfigCatalogue | null = null
-  #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
+  #cachedChecks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
 
   constructor(options: WebConsoleOptions) {
     this.#options = options
@@ -78,24 +78,24 @@ export class WebConsole {
   }
 
   async page(acceptEncoding: string | undefined): Promise<ConsoleResponse> {
-    return (await this.#load()).page(acceptEncoding)
+    return (await this.#loadApi()).page(acceptEncoding)
   }
 
-  #load(): Promise<ConsoleApi> {
-    this.#api ??= this.#create(this.#sources())
+  #loadApi(): Promise<ConsoleApi> {
+    this.#api ??= this.#createApi(this.#sources())
     return this.#api
   }
 
   async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
-    if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
+    if (access === undefined || !path.startsWith('/console/api/')) return this.#loadApi()
     const api =
-      this.#restricted.get(access) ??
-      (await this.#create(restrictedSources(this.#sources(access), this.#options, access)))
-    this.#restricted.set(access, api)
+      this.#apisByCaller.get(access) ??
+      (await this.#createApi(restrictedSources(this.#sources(access), this.#options, access)))
+    this.#apisByCaller.set(access, api)
     return api
   }
 
-  async #create(sources: ConsoleSources): Promise<ConsoleApi> {
+  async #createApi(sources: ConsoleSources): Promise<ConsoleApi> {
     const { ConsoleApi: Api } = await import('@streambus/console')
     return new Api(sources)
   }
@@ -109,7 +109,7 @@ export class WebConsole {
       queues: consoleQueues(this.#options.cluster),
       history: this.#options.history,
       totals: () => this.#totals(),
-      checks: () => this.#check(),
+      checks: () => this.#runHealthChecks(),
       hasMetrics: () => metrics.isEnabled,
       wallMs: () => clock.wallMs(),
       monotonicMs: () => clock.monotonicMs(),
@@ -120,14 +120,14 @@ export class WebConsole {
       committedOffsets: groupId => committedOffsets(this.#options.running(), groupId, access),
       commitOffsets: (groupId, offsets) => commitOffsets(this.#options.running(), groupId, offsets),
       abortTransaction: target => abortTransaction(this.#options.running(), target),
-      changed: (what, caller, details) => {
-        const texts = Object.entries(details).map(([name, value]) => [
+      changed: (action, caller, details) => {
+        const safeEntries = Object.entries(details).map(([name, value]) => [
           name,
           typeof value === 'string' ? clientText(value) : value
         ])
-        const fields = { ...caller, ...(Object.fromEntries(texts) as typeof details) }
-        log.info(`${what} in the console`, { event: 'console_change', ...fields })
-        this.#options.audit?.consoleChanged(what, fields)
+        const fields = { ...caller, ...(Object.fromEntries(safeEntries) as typeof details) }
+        log.info(`${action} in the console`, { event: 'console_change', ...fields })
+        this.#options.audit?.consoleChanged(action, fields)
       },
       recordsRead: (caller, topic) => this.#options.audit?.consoleRead(caller, topic),
       access: () => {
@@ -135,8 +135,8 @@ export class WebConsole {
         const { values } = this.#options.config
         return image === undefined ? null : consoleAccess(values, image, authorizerOf(values, image.acls))
       },
-      topicSettings: (own, name) =>
-        this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []
+      topicSettings: (overrides, name) =>
+        this.#configs()?.describeTopic(overrides, this.#options.running()?.controller.image.topicByName(name)) ?? []
     }
   }
 
@@ -147,12 +147,12 @@ export class WebConsole {
     return this.#catalogue
   }
 
-  #check(): Promise<readonly CheckReport[]> {
+  #runHealthChecks(): Promise<readonly CheckReport[]> {
     const atMs = this.#options.clock.monotonicMs()
-    if (this.#checks === null || atMs - this.#checks.atMs >= CHECKS_MS) {
-      this.#checks = { atMs, found: this.#options.health.run().then(({ checks }) => checks) }
+    if (this.#cachedChecks === null || atMs - this.#cachedChecks.atMs >= HEALTH_CACHE_MS) {
+      this.#cachedChecks = { atMs, found: this.#options.health.run().then(({ checks }) => checks) }
     }
-    return this.#checks.found
+    return this.#cachedChecks.found
   }
 
   #totals(): Totals {

@@ -46,7 +46,7 @@ export interface BrokerOptions {
   readonly revision?: string
   /** A disk error after which nothing may be acknowledged: the process must exit without a graceful shutdown. */
   readonly onFatal: (error: DiskError) => void
-  /** The broker was removed from its cluster, or forms a second one (`error`), and should be stopped. */
+  /** Called when the broker should stop: it was decommissioned, or it has formed a second cluster (`error`). */
   readonly onLeft?: (error?: Error) => void
   /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
   readonly compaction?: CompactionRunner
@@ -117,8 +117,8 @@ export type ContextWith<Subsystem extends keyof Running> = StorageContext & Pick
 export function createContext(options: BrokerOptions, state: BrokerState): BaseContext {
   const { config, clock } = options
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
-  const lines = bindLogLines(metrics)
-  const repeated = new RepeatedLines(clock, () => lines.suppressed())
+  const logLineProbe = bindLogLines(metrics)
+  const repeated = new RepeatedLines(clock, () => logLineProbe.suppressed())
   const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
   const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
   return {

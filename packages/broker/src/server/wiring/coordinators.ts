@@ -58,7 +58,7 @@ export function createDataAccess(
   const { image } = context.controller
   const { groups, transactions } = coordinators
   // Topic metrics count these appends; the metrics of Produce requests do not.
-  const produce = {
+  const produceContext = {
     schemas: context.schemas.checks,
     partitions,
     clock,
@@ -68,7 +68,7 @@ export function createDataAccess(
   const localReader = new LocalReader(partitions)
   const localWriter = new LocalWriter({
     partitions,
-    produce: (topic, index, ...batch) => produceBatch(produce, { topic, index }, ...batch)
+    produce: (topic, index, ...batch) => produceBatch(produceContext, { topic, index }, ...batch)
   })
   const handlers = {
     ...partitionRpcHandlers(localReader, localWriter),
@@ -80,10 +80,10 @@ export function createDataAccess(
   peers.serve(services)
   const broker = brokerCalls(nodeId, services, peers)
   const router = new Router(clock, () => context.running() === null)
-  const cluster = { nodeId, image, router, peer: broker }
+  const accessOptions = { nodeId, image, router, peer: broker }
   return {
-    reader: new ClusterReader(cluster, localReader, partitions),
-    writer: new ClusterWriter(cluster, localWriter),
+    reader: new ClusterReader(accessOptions, localReader, partitions),
+    writer: new ClusterWriter(accessOptions, localWriter),
     router,
     broker
   }
@@ -96,8 +96,8 @@ export function createQueues(context: QueuesContext): { shares: SharePartitions;
   const pairsMax = (): number => settings()['metrics.groups.max']
   const events = new QueueEvents({ ...context, log: log.named('groups'), pairsMax })
   const shares = createShares(context, events)
-  const leader = new LeaderQueues({ clock, shares, backlogs: lag.local, totals: name => events.totalsOf(name) })
-  const local: QueueServices = { measureQueues: queries => leader.measure(queries) }
+  const leaderQueues = new LeaderQueues({ clock, shares, backlogs: lag.local, totals: name => events.totalsOf(name) })
+  const local: QueueServices = { measureQueues: queries => leaderQueues.measure(queries) }
   peers.serve(servicesOf(local satisfies RpcHandlers<'measureQueues'>))
   const { runtime } = coordinators.groups
   const queues = new GroupQueues({
@@ -109,8 +109,8 @@ export function createQueues(context: QueuesContext): { shares: SharePartitions;
     shards: () => runtime.shards(),
     shardOf: groupId => runtime.shardOf(groupId),
     settingsOf(groupId) {
-      const own = controller.image.configsOf('group', groupId)
-      return queueSettings(configs.describeGroup(own), own)
+      const overrides = controller.image.configsOf('group', groupId)
+      return queueSettings(configs.describeGroup(overrides), overrides)
     }
   })
   return { shares, queues }
@@ -138,8 +138,8 @@ function createShares(context: QueuesContext, probe: ShareProbe): SharePartition
     probe,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
     writeBytesMax() {
-      const own = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
-      return Math.min(WRITE_BYTES_MAX, Number(own ?? settings()['message.max.bytes']) / 2)
+      const topicLimit = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
+      return Math.min(WRITE_BYTES_MAX, Number(topicLimit ?? settings()['message.max.bytes']) / 2)
     }
   })
 }

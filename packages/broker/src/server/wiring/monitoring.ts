@@ -78,7 +78,7 @@ function createLocalView(context: BaseContext, listeners: () => readonly BrokerL
 }
 
 /** Health checks write to the disk, so the consoles of all brokers share a result for this long. */
-const CHECKS_MS = 5_000
+const HEALTH_CACHE_MS = 5_000
 
 interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'> {
   readonly view: BrokerView
@@ -90,25 +90,25 @@ interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'm
 /** Creates the view of the whole cluster, and the services through which other brokers see this one. */
 export function createClusterView(options: ClusterViewOptions): Pick<BrokerContext, 'cluster' | 'viewServices'> {
   const { view, clock, health, metrics, others } = options
-  const checks = new SharedResult({ clock, ttlMs: CHECKS_MS, compute: async () => (await health.run()).checks })
+  const checks = new SharedResult({ clock, ttlMs: HEALTH_CACHE_MS, compute: async () => (await health.run()).checks })
   const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
   const call: OtherBrokers['call'] = (...args) => (others() ?? NO_OTHER_BROKERS).call(...args)
   return { cluster: new GatheringView({ ...options, local, others: { call } }), viewServices: local }
 }
 
-/** Null: nothing is stored. `options.disk` is the disk as the caller gave it, before it is wrapped for metrics. */
+/** Creates the console's history archive, or null if none is stored. `options.disk` must not be a MeasuredDisk. */
 export function createHistoryArchive(options: BrokerOptions, running: Running): HistoryArchive | null {
   const { config, disk, clock, log } = options
   const { historyBackend: backend = disk === nodeDisk ? levelBackend(disk, clock) : null } = options
   const bytesMax = config.values['console.history.max.bytes']
   // The directory of the metadata log stays the same when log.dirs is reordered.
-  const home = running.directories.find(({ path }) => running.quorum.directory.startsWith(`${path}/`))
-  if (backend === null || bytesMax === 0 || home === undefined) return null
-  const state = running.diskWatch.stateOf(home)
+  const metadataDir = running.directories.find(({ path }) => running.quorum.directory.startsWith(`${path}/`))
+  if (backend === null || bytesMax === 0 || metadataDir === undefined) return null
+  const state = running.diskWatch.stateOf(metadataDir)
   return new HistoryArchive({
     backend,
-    // One level deeper than dump-log descends, which would take LevelDB's .log files for segments.
-    directory: `${home.path}/${HISTORY_DIRECTORY}/leveldb`,
+    // The extra subdirectory hides LevelDB's .log files from dump-log, which would mistake them for segments.
+    directory: `${metadataDir.path}/${HISTORY_DIRECTORY}/leveldb`,
     clock,
     log: log.named('history'),
     timelines: running.timelines,

@@ -39,7 +39,7 @@ interface ListenersOptions extends BrokerContext {
 }
 
 /** The name of the inter-broker listener, which is always the last one. */
-const CLUSTER = 'CLUSTER'
+const INTER_BROKER_LISTENER = 'CLUSTER'
 
 export interface BrokerListener {
   readonly name: string
@@ -58,12 +58,12 @@ export function connectionsOf(listeners: readonly BrokerListener[]): Connections
       for (const { listener } of listeners) listener.restrictTo(brokerIds)
     },
     disconnectClients() {
-      for (const { name, listener } of listeners) if (name !== CLUSTER) listener.closeConnections()
+      for (const { name, listener } of listeners) if (name !== INTER_BROKER_LISTENER) listener.closeConnections()
     }
   }
 }
 
-/** The listeners are not started yet. */
+/** Creates the client listeners and the inter-broker listener, without starting them. */
 export function createListeners(context: ListenersOptions): readonly BrokerListener[] {
   const { config, clock, log, repeated, audit, instruments, pool, execute, security } = context
   const clusterAddress = parseAddress(context.clusterAddress)
@@ -73,13 +73,18 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
   const turns = new ConnectionScheduler(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
-  const configured = config.listeners.map(listener => ({ ...listener, acceptor: security.acceptorOf(listener.name) }))
-  const interBroker =
-    clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, acceptor: handoffAcceptor }]
-  return [...configured, ...interBroker].map(({ name, host, port, acceptor }, index) => {
+  const clientListeners = config.listeners.map(listener => ({
+    ...listener,
+    acceptor: security.acceptorOf(listener.name)
+  }))
+  const interBrokerListeners =
+    clusterAddress === null
+      ? []
+      : [{ ...clusterAddress, name: INTER_BROKER_LISTENER, port: null, acceptor: handoffAcceptor }]
+  return [...clientListeners, ...interBrokerListeners].map(({ name, host, port, acceptor }, index) => {
     const authenticate = port === null ? null : security.authenticateOf(name)
     if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
-    const lines = bindConnectionLines(name, log.named('net'), repeated)
+    const connectionLog = bindConnectionLines(name, log.named('net'), repeated)
     const listener = new Listener({
       name,
       host,
@@ -105,7 +110,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
       turns,
       acceptor,
       authenticate,
-      log: audit?.withConnectionAudit(lines) ?? lines
+      log: audit?.withConnectionAudit(connectionLog) ?? connectionLog
     })
     const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : acceptor !== null
     const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
@@ -127,7 +132,7 @@ export async function createRequestPipeline(
   const { image } = running.controller
   const accessOf = createAccess(context, image)
   const registry = createHandlers({ ...context, schemas, hasAuthorizer: accessOf !== null }, running)
-  const requests = await watchRequests({
+  const requestWatch = await watchRequests({
     ...context,
     apis: registry.apis(),
     waits: instruments.waits,
@@ -136,7 +141,7 @@ export async function createRequestPipeline(
   })
   const pipeline = new Pipeline({
     registry: hookedRegistry(registry, context.testHooks),
-    probe: context.auditTrail.withRequestAudit(requests.probe, registry.apis(), image),
+    probe: context.auditTrail.withRequestAudit(requestWatch.probe, registry.apis(), image),
     clock: instruments.requestClock,
     accessOf,
     quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
@@ -148,7 +153,7 @@ export async function createRequestPipeline(
   running.connector.attach(pipeline)
   return {
     execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
-    close: shutdown => requests.close(shutdown)
+    close: shutdown => requestWatch.close(shutdown)
   }
 }
 
@@ -199,8 +204,8 @@ function createHandlers(context: HandlerOptions, running: Running): HandlerRegis
 function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined): HandlerRegistry {
   if (hooks === undefined) return registry
   const handlers = registry.apis().flatMap(({ key }) => registry.find(key) ?? [])
-  const hooked = (handler: AnyHandler): AnyHandler => ({ ...handler, handle: hooks.handler(handler) })
-  return new HandlerRegistry(handlers.map(hooked))
+  const withHook = (handler: AnyHandler): AnyHandler => ({ ...handler, handle: hooks.handler(handler) })
+  return new HandlerRegistry(handlers.map(withHook))
 }
 
 /** Returns the authorization of each session; null: all requests are allowed. */

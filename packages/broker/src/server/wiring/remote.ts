@@ -15,9 +15,9 @@ import type { MetadataParts, RemoteStorage } from './running.ts'
 
 interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'cluster'>, MetadataParts {
   readonly clusterId: string
-  /** Not called before `start` or the first RPC. */
+  /** Returns the transaction coordinator. Not called before `start` or the first RPC. */
   readonly transactions: () => Transactions
-  /** The clock by which records age. */
+  /** The current time according to the retention clock. */
   readonly retentionNowMs: () => number
 }
 
@@ -27,7 +27,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   const probe = new RemoteMonitor({ ...context, url })
   const onRequest = (request: StoreRequest): void => {
     probe.requested(request)
-    check.requested(request)
+    storeCheck.requested(request)
   }
   const stores = new Stores({
     ...context,
@@ -43,7 +43,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
   })
   const uploader = new Uploader({ ...context, stores, probe })
-  const check = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
+  const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
   const backup = new ContinuousBackup({ ...context, stores, probe })
   context.peers.serve(backup.services())
   return {
@@ -58,14 +58,14 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
       }),
       uploadLagOf: replica => uploadLagOf(replica, clock.wallMs())
     },
-    check: () => check.atStartup(),
+    check: () => storeCheck.atStartup(),
     start() {
-      check.start()
+      storeCheck.start()
       uploader.start()
       backup.start()
     },
     stop() {
-      check.stop()
+      storeCheck.stop()
       uploader.stop()
       backup.stop()
       reader.stop()

@@ -37,7 +37,7 @@ export interface Running extends MetadataParts {
   readonly maintenance: LogMaintenance
   readonly parked: DelayedFetches
   readonly fetchSessions: FetchSessions
-  /** For Kafka requests that originate in this process. */
+  /** Creates connections for Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
   readonly shares: SharePartitions

@@ -33,18 +33,18 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const { config, disk, log, metrics, instruments, claimed, directories } = context
   const logProbe = createLogProbe(context)
   const peers = await createPeers({ ...context, ...claimed })
-  const remoteCode = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
+  const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
   const metadata: MetadataParts = createMetadata({
     ...context,
     ...claimed,
     peers,
-    onDamage: what => log.error(what, { event: 'metadata_damaged' }),
+    onDamage: message => log.error(message, { event: 'metadata_damaged' }),
     quorumProbe: bindQuorum(metrics, log.named('metadata')),
     logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     placement: () => partitions.placement(),
     spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
-    configChanges: (alteration, current) => configChanges(configs, alteration, current)
+    configChanges: (alteration, currentValues) => configChanges(configs, alteration, currentValues)
   })
   const { quorum, controller, settingsOf } = metadata
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
@@ -63,16 +63,16 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
   const transactions = (): Transactions => coordinators.transactions
   const remoteParts = { ...context, ...claimed, ...metadata, peers, partitions, retentionNowMs, transactions }
-  const remote = remoteCode?.createRemoteStorage(remoteParts) ?? null
+  const remote = remoteModule?.createRemoteStorage(remoteParts) ?? null
   const maintenance: LogMaintenance = createLogMaintenance({ ...context, partitions, diskWatch, peers, remote })
-  const local = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers }
+  const localParts = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers }
   const groups = (): Running['coordinators']['groups'] => coordinators.groups
-  const lag: Lag = createLag({ ...local, clock: peers.clock, others: peers, groups, retentionNowMs })
+  const lag: Lag = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })
   const timelines = new GroupTimelines()
-  const coordinators = createCoordinators({ ...context, ...local, listener: lag.groups, timelines })
+  const coordinators = createCoordinators({ ...context, ...localParts, listener: lag.groups, timelines })
   peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...context.viewServices }))
-  const replicaSizes = new ReplicaSizeReader(local)
+  const replicaSizes = new ReplicaSizeReader(localParts)
   peers.serve(replicaSizes.services())
   const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
@@ -85,7 +85,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     fetchSessions: createFetchSessions(context),
     connector: new LocalConnector(),
     coordinators,
-    ...createQueues({ ...context, ...local, clock: peers.clock, coordinators, data, configs, lag }),
+    ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
     lag,
     timelines,
     peers,

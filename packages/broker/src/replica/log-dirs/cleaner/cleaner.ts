@@ -15,7 +15,7 @@ import { CompactionFailed, type CompactionRunner } from './runner.ts'
 
 /** The minimum size of a record without its batch header. Bounds the number of keys in the dirty section. */
 const RECORD_BYTES_MIN = 9
-/** Per key in the key map: 24-byte entries at a load factor of 0.9. */
+/** The bytes per key in the key map: 24-byte entries at a load factor of 0.9. */
 const KEY_BYTES = 27
 const KEY_MAP_BYTES_MIN = 64 * 1024
 /** A log discards cleaned segments that are passed with this generation. */
@@ -28,7 +28,7 @@ export interface CleanerSettings {
   readonly bytesPerSecond: number
 }
 
-/** What the cleaner needs of a Replica, where the members are documented. */
+/** The members of Replica that the cleaner uses. They are documented in replica.ts. */
 export interface CleanableReplica extends CleanedPartition {
   readonly log: Log
   readonly settings: { readonly isCompacted: boolean }
@@ -53,7 +53,7 @@ export interface LogCleanerOptions {
   /** The disk space that a round may use now. */
   readonly spareBytes: (directory: LogDirectory) => number
   readonly runner: CompactionRunner
-  /** Wall time by which records and tombstones age. */
+  /** The current wall-clock time for computing the age of records and tombstones. */
   readonly ageNowMs: () => number
   readonly settings: () => CleanerSettings
   readonly probe: CleanerProbe
@@ -72,32 +72,32 @@ interface Candidate {
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  readonly #uncleanable: UncleanableLogs
-  /** A round has run out of disk space, so the next ones keep within `spareBytes`, until one is complete. */
-  readonly #shortOfSpace = new WeakSet<CleanableReplica>()
+  readonly #uncleanableLogs: UncleanableLogs
+  /** Replicas whose compaction ran out of disk space. Their rounds are limited to `spareBytes` until one completes. */
+  readonly #lowSpaceReplicas = new WeakSet<CleanableReplica>()
   /**
    * Logs that are skipped until the next backoff: their last round failed, or needs a marker that is not durable yet.
    */
-  readonly #blocked = new Set<CleanableReplica>()
+  readonly #skippedReplicas = new Set<CleanableReplica>()
   /** The earliest delete horizon that a partition's last round left; −1: none. */
-  readonly #nextHorizons = new WeakMap<CleanableReplica, number>()
+  readonly #deleteHorizons = new WeakMap<CleanableReplica, number>()
   #timer: Timer | null = null
-  #running: Promise<void> = Promise.resolve()
+  #currentRun: Promise<void> = Promise.resolve()
   #isStopped = false
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
-    this.#uncleanable = new UncleanableLogs(options.clock, count => options.probe.uncleanable(count))
+    this.#uncleanableLogs = new UncleanableLogs(options.clock, count => options.probe.uncleanable(count))
   }
 
   /** The number of partitions whose compaction keeps failing. */
   get uncleanableCount(): number {
-    return this.#uncleanable.size
+    return this.#uncleanableLogs.size
   }
 
   start(): void {
     this.#timer = this.#options.clock.after(this.#options.settings().backoffMs, () => {
-      this.#running = this.#running.then(async () => {
+      this.#currentRun = this.#currentRun.then(async () => {
         await this.#cleanAll()
         if (!this.#isStopped) this.start()
       })
@@ -109,13 +109,13 @@ export class LogCleaner {
    * after it has advanced the clock.
    */
   catchUp(): Promise<void> {
-    this.#running = this.#running.then(async () => {
+    this.#currentRun = this.#currentRun.then(async () => {
       for (const logDir of this.#options.directories) {
         for (const partition of Array.from(this.#options.partitions.in(logDir)))
           await this.#cleanFully(partition, logDir)
       }
     })
-    return this.#running
+    return this.#currentRun
   }
 
   /** Resolves when the running round has finished. */
@@ -123,66 +123,66 @@ export class LogCleaner {
     this.#isStopped = true
     this.#timer?.cancel()
     this.#options.runner.stop()
-    await this.#running
+    await this.#currentRun
   }
 
   async #cleanAll(): Promise<void> {
-    this.#uncleanable.removeClosed()
-    this.#blocked.clear()
+    this.#uncleanableLogs.removeClosed()
+    this.#skippedReplicas.clear()
     for (;;) {
-      const candidate = this.#isStopped ? null : this.#dirtiest()
+      const candidate = this.#isStopped ? null : this.#findDirtiestLog()
       if (candidate === null || !(await this.#clean(candidate))) return
     }
   }
 
   async #cleanFully(partition: CleanableReplica, logDir: LogDirectory): Promise<void> {
     const { clock, ageNowMs, isStalled } = this.#options
-    this.#blocked.delete(partition)
-    const horizonMs = this.#nextHorizons.get(partition)
+    this.#skippedReplicas.delete(partition)
+    const horizonMs = this.#deleteHorizons.get(partition)
     const time = { nowMs: ageNowMs(), skips: clock.skips, deleteRetentionMs: partition.log.config.deleteRetentionMs }
     // A round needs a dirty segment, so to remove tombstones the whole log counts as dirty.
     let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
-    while (!this.#isStopped && !partition.isClosed && !this.#blocked.has(partition) && !isStalled(logDir)) {
+    while (!this.#isStopped && !partition.isClosed && !this.#skippedReplicas.has(partition) && !isStalled(logDir)) {
       const round = this.#planRound(partition, logDir, isAllDirty)
       if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, logDir, round }))) return
       isAllDirty = false
     }
   }
 
-  #dirtiest(): Candidate | null {
-    let best: Candidate | null = null
+  #findDirtiestLog(): Candidate | null {
+    let bestCandidate: Candidate | null = null
     let maxDirtyRatio = 0
     let backlogBytes = 0
     for (const logDir of this.#options.directories) {
       if (this.#options.isStalled(logDir)) continue
       const isOutOfSpace = this.#options.isOutOfSpace(logDir)
       for (const partition of this.#options.partitions.in(logDir)) {
-        if (this.#blocked.has(partition)) continue
+        if (this.#skippedReplicas.has(partition)) continue
         const round = this.#planRound(partition, logDir)
         const isDue = round !== null && (round.plan.isDue || (isOutOfSpace && round.plan.dirtyBytes > 0))
         // The part of the log that failed is gone, or the topic is no longer compacted.
-        if (!isDue && !this.#uncleanable.isWaiting(partition)) this.#uncleanable.delete(partition)
+        if (!isDue && !this.#uncleanableLogs.isWaiting(partition)) this.#uncleanableLogs.delete(partition)
         if (round === null) continue
         maxDirtyRatio = Math.max(maxDirtyRatio, round.plan.dirtyRatio)
         if (isDue) backlogBytes += round.plan.dirtyBytes
-        const isBetter = best === null || round.plan.dirtyRatio > best.round.plan.dirtyRatio
-        if (isDue && isBetter) best = { partition, logDir, round }
+        const isBetter = bestCandidate === null || round.plan.dirtyRatio > bestCandidate.round.plan.dirtyRatio
+        if (isDue && isBetter) bestCandidate = { partition, logDir, round }
       }
     }
     this.#options.probe.scanned({ maxDirtyRatio, backlogBytes })
-    return best
+    return bestCandidate
   }
 
   /** Plans the partition's next compaction round. Returns null if there is nothing to compact. */
   #planRound(partition: CleanableReplica, logDir: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
-    if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.isWaiting(partition)) return null
+    if (!partition.settings.isCompacted || log.isFailed || this.#uncleanableLogs.isWaiting(partition)) return null
     const checkpointed = isAllDirty ? -1 : logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
-    const pinned = partition.pin ?? partition
-    const lastStableOffset = Math.min(partition.lastStableOffset, pinned.lastStableOffset)
-    const highWatermark = Math.min(partition.highWatermark, pinned.highWatermark)
+    const pinnedOffsets = partition.pin ?? partition
+    const lastStableOffset = Math.min(partition.lastStableOffset, pinnedOffsets.lastStableOffset)
+    const highWatermark = Math.min(partition.highWatermark, pinnedOffsets.highWatermark)
     const nowMs = this.#options.ageNowMs()
     return this.#tryRead(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
   }
@@ -202,13 +202,13 @@ export class LogCleaner {
   async #clean({ partition, logDir, round }: Candidate): Promise<boolean> {
     const { runner, probe, settings } = this.#options
     const { log } = partition
-    const before = log.sizeBytes
+    const sizeBefore = log.sizeBytes
     const { truncationCount } = partition
-    const isShort = this.#shortOfSpace.has(partition) || this.#options.isOutOfSpace(logDir)
-    const spareBytes = isShort ? this.#options.spareBytes(logDir) : undefined
-    const planned = this.#tryRead(partition, () => this.#inputOf(round))
-    if (planned === null) return true
-    const input = { ...planned, purgeLimit: partition.purgeLimit, spareBytes }
+    const isLowOnSpace = this.#lowSpaceReplicas.has(partition) || this.#options.isOutOfSpace(logDir)
+    const spareBytes = isLowOnSpace ? this.#options.spareBytes(logDir) : undefined
+    const baseInput = this.#tryRead(partition, () => this.#inputOf(round))
+    if (baseInput === null) return true
+    const input = { ...baseInput, purgeLimit: partition.purgeLimit, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isComplete = true
     const onGroup = (group: CleanedGroup): void => {
@@ -231,27 +231,27 @@ export class LogCleaner {
       if (result.outcome !== 'done' || !isComplete || isTruncated() || partition.isClosed || this.#isStopped)
         return false
       if (result.stats.segmentsSkipped > 0) {
-        // The space that this round has freed lets the next one fit more.
-        if (log.sizeBytes < before) probe.compacted(partition, result.stats, before - log.sizeBytes)
+        // The space that this round has freed lets the next round compact more segments.
+        if (log.sizeBytes < sizeBefore) probe.compacted(partition, result.stats, sizeBefore - log.sizeBytes)
         else this.#markUncleanable(partition, noSpaceError(logDir, spareBytes ?? 0), true)
         return true
       }
       if (result.endOffset <= round.plan.firstDirtyOffset) {
-        this.#blocked.add(partition)
+        this.#skippedReplicas.add(partition)
         return true
       }
       logDir.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
-      this.#uncleanable.delete(partition)
-      this.#shortOfSpace.delete(partition)
-      this.#nextHorizons.set(partition, result.stats.nextHorizonMs)
-      probe.compacted(partition, result.stats, Math.max(0, before - log.sizeBytes))
+      this.#uncleanableLogs.delete(partition)
+      this.#lowSpaceReplicas.delete(partition)
+      this.#deleteHorizons.set(partition, result.stats.nextHorizonMs)
+      probe.compacted(partition, result.stats, Math.max(0, sizeBefore - log.sizeBytes))
       return true
     } catch (error) {
       const hasLostInput = isTruncated() || input.segments.some(({ endOffset }) => endOffset <= log.logStartOffset)
       if (hasLostInput && isMissingInput(error)) return false
-      this.#failed(partition, error as Error)
+      this.#handleFailure(partition, error as Error)
       // Otherwise the dirtiest log would keep all others from being compacted.
-      this.#blocked.add(partition)
+      this.#skippedReplicas.add(partition)
       return true
     } finally {
       probe.ended()
@@ -261,29 +261,29 @@ export class LogCleaner {
   #inputOf({ plan, input }: CompactionRound): CompactionInput {
     const { prng, settings } = this.#options
     const { dedupeBufferBytes, ioBufferBytes } = settings()
-    const needed = Math.ceil(plan.dirtyBytes / RECORD_BYTES_MIN) * KEY_BYTES
+    const neededBytes = Math.ceil(plan.dirtyBytes / RECORD_BYTES_MIN) * KEY_BYTES
     return {
       ...input(),
-      keyMapBytes: Math.min(dedupeBufferBytes, Math.max(KEY_MAP_BYTES_MIN, needed)),
+      keyMapBytes: Math.min(dedupeBufferBytes, Math.max(KEY_MAP_BYTES_MIN, neededBytes)),
       ioBytes: Math.max(1, Math.floor(ioBufferBytes / 2)),
       hashSeed: [prng.u32(), prng.u32(), prng.u32(), prng.u32()]
     }
   }
 
   /** A round only writes new files, so a full disk fails only that round. A failed fsync is fatal. */
-  #failed(partition: CleanableReplica, error: Error): void {
+  #handleFailure(partition: CleanableReplica, error: Error): void {
     if (partition.isClosed || this.#isStopped) return
     if (!(error instanceof DiskError)) this.#markUncleanable(partition, error)
     else if (error.operation === 'read' || error.code === 'ENOENT') this.#markUncleanable(partition, error)
     else if (!isResourceExhausted(error)) this.#options.onFatal(error)
     else {
-      this.#shortOfSpace.add(partition)
+      this.#lowSpaceReplicas.add(partition)
       this.#options.probe.failed(partition, error, this.#options.settings().backoffMs)
     }
   }
 
   #markUncleanable(partition: CleanableReplica, error: Error, isUrgent = false): void {
-    this.#options.probe.failed(partition, error, this.#uncleanable.add(partition, isUrgent))
+    this.#options.probe.failed(partition, error, this.#uncleanableLogs.add(partition, isUrgent))
   }
 }
 
@@ -313,8 +313,8 @@ export interface CleanerProbe {
   failed(partition: CleanedPartition, error: Error, retryMs: number): void
   /** The number of partitions whose compaction keeps failing. */
   uncleanable(count: number): void
-  /** Between rounds: the highest dirty ratio of all compacted logs, 0 … 1; the dirty bytes of those that are due. */
-  scanned(at: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
+  /** Reports the highest dirty ratio (0 to 1) of all compacted logs, and the dirty bytes of the logs that are due. */
+  scanned(stats: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
 }
 
 /** The wait doubles with each failure, because a round may read the whole log before it fails again. */

@@ -14,7 +14,7 @@ export interface CompactionJob {
 export interface CompactionRunner {
   /** Rejects with DiskError, or with CompactionFailed for any other error of `compactLog`. */
   run(job: CompactionJob): Promise<CompactionResult>
-  /** The active round ends soon, as `stopped`. No round may follow. */
+  /** Cancels the active compaction round, whose outcome becomes `stopped`. `run` must not be called afterwards. */
   stop(): void
 }
 
@@ -45,7 +45,7 @@ export class Throttle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bytesPerMs: number
   readonly #sleep: (delayMs: number) => void
-  #freeAtMs = 0
+  #throttledUntilMs = 0
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: number, sleep: (delayMs: number) => void) {
     this.#clock = clock
@@ -55,8 +55,8 @@ export class Throttle {
 
   spend(bytes: number): void {
     const nowMs = this.#clock.monotonicMs()
-    this.#freeAtMs = Math.max(this.#freeAtMs, nowMs) + bytes / this.#bytesPerMs
-    const delayMs = this.#freeAtMs - nowMs
+    this.#throttledUntilMs = Math.max(this.#throttledUntilMs, nowMs) + bytes / this.#bytesPerMs
+    const delayMs = this.#throttledUntilMs - nowMs
     if (delayMs >= SLEEP_MIN_MS) this.#sleep(delayMs)
   }
 }

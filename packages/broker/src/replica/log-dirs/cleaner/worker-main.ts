@@ -13,13 +13,13 @@ function send(message: WorkerMessage): void {
 }
 
 function runRound({ input, bytesPerSecond, stop }: WorkerJob): WorkerMessage {
-  const cell = new Int32Array(stop)
-  const throttle = new Throttle(nodeClock, bytesPerSecond, delayMs => void Atomics.wait(cell, 0, 0, delayMs))
+  const stopFlag = new Int32Array(stop)
+  const throttle = new Throttle(nodeClock, bytesPerSecond, delayMs => void Atomics.wait(stopFlag, 0, 0, delayMs))
   try {
     const result = compactLog(input, {
       disk: nodeDisk,
       clock: nodeClock,
-      hooks: { throttle: bytes => throttle.spend(bytes), shouldStop: () => Atomics.load(cell, 0) !== 0 },
+      hooks: { throttle: bytes => throttle.spend(bytes), shouldStop: () => Atomics.load(stopFlag, 0) !== 0 },
       onGroup: group => send({ kind: 'group', group })
     })
     return { kind: 'result', result }

@@ -27,7 +27,7 @@ export class WorkerRunner implements CompactionRunner {
   run({ input, bytesPerSecond, onGroup }: CompactionJob): Promise<CompactionResult> {
     assert(this.#round === null, 'compaction rounds run one at a time')
     const job: WorkerJob = { input, bytesPerSecond, stop: new SharedArrayBuffer(4) }
-    const worker = (this.#worker ??= this.#start())
+    const worker = (this.#worker ??= this.#startWorker())
     worker.postMessage(job)
     worker.ref()
     this.#round = { ...Promise.withResolvers<CompactionResult>(), onGroup, stop: new Int32Array(job.stop) }
@@ -43,28 +43,28 @@ export class WorkerRunner implements CompactionRunner {
     this.#worker?.postMessage(null)
   }
 
-  #start(): Worker {
+  #startWorker(): Worker {
     const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { name: 'compaction' })
-    const lost = (reason: string): void => {
+    const onWorkerLost = (reason: string): void => {
       if (this.#worker !== worker) return
-      this.#finish()?.reject(new CompactionFailed(`the compaction thread ${reason}`))
+      this.#finishRound()?.reject(new CompactionFailed(`the compaction thread ${reason}`))
       this.#worker = null
     }
-    worker.on('message', (message: WorkerMessage) => this.#received(message))
-    worker.on('error', error => lost(`failed: ${String(error)}`))
-    worker.on('exit', code => lost(`exited with code ${code}`))
+    worker.on('message', (message: WorkerMessage) => this.#onMessage(message))
+    worker.on('error', error => onWorkerLost(`failed: ${String(error)}`))
+    worker.on('exit', code => onWorkerLost(`exited with code ${code}`))
     return worker
   }
 
-  #received(message: WorkerMessage): void {
+  #onMessage(message: WorkerMessage): void {
     if (message.kind === 'group') this.#round?.onGroup(message.group)
-    else if (message.kind === 'result') this.#finish()?.resolve(message.result)
-    else if (message.kind === 'disk-error') this.#finish()?.reject(new DiskError(message.error))
-    else this.#finish()?.reject(new CompactionFailed(message.message))
+    else if (message.kind === 'result') this.#finishRound()?.resolve(message.result)
+    else if (message.kind === 'disk-error') this.#finishRound()?.reject(new DiskError(message.error))
+    else this.#finishRound()?.reject(new CompactionFailed(message.message))
   }
 
-  /** An idle thread does not keep the process alive. */
-  #finish(): ActiveRound | null {
+  /** Clears and returns the active round, and unrefs the worker so that it does not keep the process alive. */
+  #finishRound(): ActiveRound | null {
     const round = this.#round
     this.#round = null
     this.#worker?.unref()

@@ -9,7 +9,7 @@ export type LogToCheck = Pick<
 
 /** The `workerData` of each thread. */
 export interface CheckThreadData {
-  /** One int32: the event loop stores 1 when it has lowered a checkpoint, 2 when it could not. */
+  /** A shared int32. The main thread stores LOWERED after it has lowered a recovery point, or else NOT_LOWERED. */
   readonly lowered: SharedArrayBuffer
 }
 

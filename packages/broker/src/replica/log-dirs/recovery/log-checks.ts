@@ -14,8 +14,8 @@ import { tryDisk } from '../disk-failure.ts'
 import { type CheckOutcome, checkedOrThrow, type LogToCheck } from './check-protocol.ts'
 import type { LogChecker } from './worker-threads.ts'
 
-/** Checking less than this on the event loop is faster than starting a worker thread. */
-const BYTES_MIN = 32 * 1024 * 1024
+/** Checking fewer bytes than this on the event loop is faster than starting a worker thread. */
+const WORKER_BYTES_MIN = 32 * 1024 * 1024
 
 export interface LogChecksOptions {
   readonly disk: Disk
@@ -61,28 +61,28 @@ export class LogChecks {
   }
 
   /**
-   * Called before the logs are opened. Returns early if `cancelled` is aborted. When it resolves, no worker uses a log.
+   * Called before the logs are opened. Returns early if `signal` is aborted. When it resolves, no worker uses a log.
    */
-  async run(image: MetadataImage, cancelled: AbortSignal | null): Promise<void> {
+  async run(image: MetadataImage, signal: AbortSignal | null): Promise<void> {
     const { clock, checker } = this.#options
     if (checker === null) return
-    const planned = await slicedResult(clock, this.#plan(image))
-    if (cancelled?.aborted === true || totalOf(planned) < BYTES_MIN) return
-    for (const log of planned) this.#addToProgress(log)
+    const plannedChecks = await slicedResult(clock, this.#plan(image))
+    if (signal?.aborted === true || totalBytesOf(plannedChecks) < WORKER_BYTES_MIN) return
+    for (const log of plannedChecks) this.#addToProgress(log)
     // Largest first, so that the longest check does not start last.
-    planned.sort((a, b) => b.bytes - a.bytes)
+    plannedChecks.sort((a, b) => b.bytes - a.bytes)
     const stop = (): void => checker.stop()
-    cancelled?.addEventListener('abort', stop)
-    await this.#check(checker, planned)
-    cancelled?.removeEventListener('abort', stop)
+    signal?.addEventListener('abort', stop)
+    await this.#check(checker, plannedChecks)
+    signal?.removeEventListener('abort', stop)
   }
 
-  async #check(checker: LogChecker, planned: readonly PlannedCheck[]): Promise<void> {
+  async #check(checker: LogChecker, plannedChecks: readonly PlannedCheck[]): Promise<void> {
     const { configOf, probe } = this.#options
-    const byDirectory = new Map(planned.map(log => [log.directory, log]))
-    const plannedOf = ({ directory }: LogToCheck): PlannedCheck => byDirectory.get(directory) as PlannedCheck
+    const byDirectory = new Map(plannedChecks.map(log => [log.directory, log]))
+    const checkOf = ({ directory }: LogToCheck): PlannedCheck => byDirectory.get(directory) as PlannedCheck
     await checker.check(
-      planned.map(({ directory, logDir, topic, index }) => ({
+      plannedChecks.map(({ directory, logDir, topic, index }) => ({
         directory,
         config: configOf(topic),
         ...logDir.checkpointOf(topic.name, index)
@@ -90,13 +90,13 @@ export class LogChecks {
       {
         probe,
         lowerRecoveryPoint: (log, offset) => {
-          const { logDir, topic, index } = plannedOf(log)
+          const { logDir, topic, index } = checkOf(log)
           logDir.lowerCheckpoints(topic.name, index, offset)
         },
-        onChecked: (log, bytes) => this.#advance(plannedOf(log), bytes),
+        onChecked: (log, bytes) => this.#advance(checkOf(log), bytes),
         onOutcome: (log, outcome) => {
           this.#outcomes.set(log.directory, outcome)
-          this.#advance(plannedOf(log), Number.POSITIVE_INFINITY).checkedSegments++
+          this.#advance(checkOf(log), Number.POSITIVE_INFINITY).checkedSegments++
         }
       }
     )
@@ -111,36 +111,36 @@ export class LogChecks {
 
   *#plan(image: MetadataImage): Generator<void, PlannedCheck[]> {
     const { directories } = this.#options
-    const planned: PlannedCheck[] = []
+    const plannedChecks: PlannedCheck[] = []
     for (const logDir of directories.filter(({ cleanStart }) => !cleanStart)) {
       for (const { topic: name, partition: index, path: directory } of logDir.partitions()) {
         yield
         const topic = image.topicByName(name)
         if (topic?.partitions[index] === undefined) continue
         const bytes = this.#activeBytes(directory)
-        if (bytes > 0) planned.push({ directory, logDir, topic, index, bytes, checkedBytes: 0 })
+        if (bytes > 0) plannedChecks.push({ directory, logDir, topic, index, bytes, checkedBytes: 0 })
       }
     }
-    return totalOf(planned) < BYTES_MIN ? [] : yield* this.#withoutChecked(planned)
+    return totalBytesOf(plannedChecks) < WORKER_BYTES_MIN ? [] : yield* this.#aboveRecoveryPoints(plannedChecks)
   }
 
   /** Subtracts what lies below each log's recovery point, which is usually most of a large log. */
-  *#withoutChecked(planned: readonly PlannedCheck[]): Generator<void, PlannedCheck[]> {
-    const left: PlannedCheck[] = []
-    for (const log of planned) {
+  *#aboveRecoveryPoints(plannedChecks: readonly PlannedCheck[]): Generator<void, PlannedCheck[]> {
+    const remainingChecks: PlannedCheck[] = []
+    for (const log of plannedChecks) {
       yield
       const { recoveryPoint = 0 } = log.logDir.checkpointOf(log.topic.name, log.index)
       const bytes = tryDisk(() => bytesToRecover(this.#options.disk, log.directory, recoveryPoint)) ?? 0
-      if (bytes > 0) left.push({ ...log, bytes })
+      if (bytes > 0) remainingChecks.push({ ...log, bytes })
     }
-    return left
+    return remainingChecks
   }
 
   #activeBytes(directory: string): number {
     const { disk } = this.#options
     const bytes = tryDisk(() => {
-      const last = disk.list(directory).findLast(({ name }) => name.endsWith('.log'))
-      return last === undefined ? 0 : (disk.sizeOf(`${directory}/${last.name}`) ?? 0)
+      const lastSegment = disk.list(directory).findLast(({ name }) => name.endsWith('.log'))
+      return lastSegment === undefined ? 0 : (disk.sizeOf(`${directory}/${lastSegment.name}`) ?? 0)
     })
     // After a disk error, opening the log hits the same error and reports it.
     return bytes ?? 0
@@ -156,13 +156,13 @@ export class LogChecks {
   /** Progress never exceeds the planned bytes. */
   #advance(log: PlannedCheck, bytes: number): CheckProgress {
     const progress = this.#progress.get(log.logDir.path) as CheckProgress
-    const more = Math.min(bytes, log.bytes - log.checkedBytes)
-    log.checkedBytes += more
-    progress.checkedBytes += more
+    const addedBytes = Math.min(bytes, log.bytes - log.checkedBytes)
+    log.checkedBytes += addedBytes
+    progress.checkedBytes += addedBytes
     return progress
   }
 }
 
-function totalOf(planned: readonly PlannedCheck[]): number {
-  return planned.reduce((sum, { bytes }) => sum + bytes, 0)
+function totalBytesOf(plannedChecks: readonly PlannedCheck[]): number {
+  return plannedChecks.reduce((sum, { bytes }) => sum + bytes, 0)
 }

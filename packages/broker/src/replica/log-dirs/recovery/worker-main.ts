@@ -14,7 +14,7 @@ import {
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
-const lowered = new Int32Array((workerData as CheckThreadData).lowered)
+const checkpointResult = new Int32Array((workerData as CheckThreadData).lowered)
 
 function send(message: CheckMessage): void {
   port.postMessage(message)
@@ -22,35 +22,38 @@ function send(message: CheckMessage): void {
 
 /** The main thread owns the checkpoints. They must be lowered before the log is modified. */
 function lowerRecoveryPoint(path: string, offset: number): void {
-  Atomics.store(lowered, 0, 0)
+  Atomics.store(checkpointResult, 0, 0)
   send({ kind: 'lower', offset })
-  Atomics.wait(lowered, 0, 0)
-  if (Atomics.load(lowered, 0) === LOWERED) return
+  Atomics.wait(checkpointResult, 0, 0)
+  if (Atomics.load(checkpointResult, 0) === LOWERED) return
   const message = `the checkpoint of ${path} was not written`
   throw new DiskError({ code: 'EIO', operation: 'checkpoint', path, message })
 }
 
-const names = Object.keys(SILENT_LOG_PROBE) as (keyof LogProbe)[]
+const probeMethods = Object.keys(SILENT_LOG_PROBE) as (keyof LogProbe)[]
 const probe = Object.fromEntries(
-  names.map(name => [name, (...args: unknown[]) => send({ kind: 'probe', call: { name, args } } as CheckMessage)])
+  probeMethods.map(name => [
+    name,
+    (...args: unknown[]) => send({ kind: 'probe', call: { name, args } } as CheckMessage)
+  ])
 ) as unknown as LogProbe
 
 /** Progress is reported in steps of this size, not per batch. */
-const STEP_BYTES = 4 * 1024 * 1024
+const PROGRESS_STEP_BYTES = 4 * 1024 * 1024
 
 function progressReporter(): (bytes: number) => void {
-  let unreported = 0
+  let unreportedBytes = 0
   return bytes => {
-    unreported += bytes
-    if (unreported < STEP_BYTES) return
-    send({ kind: 'checked', bytes: Math.floor(unreported) })
-    unreported = 0
+    unreportedBytes += bytes
+    if (unreportedBytes < PROGRESS_STEP_BYTES) return
+    send({ kind: 'checked', bytes: Math.floor(unreportedBytes) })
+    unreportedBytes = 0
   }
 }
 
 function outcomeOf(log: LogToCheck): CheckOutcome {
   try {
-    const checked = checkLog({
+    const checkedLog = checkLog({
       ...log,
       disk: nodeDisk,
       clock: nodeClock,
@@ -61,7 +64,7 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
       lowerRecoveryPoint: offset => lowerRecoveryPoint(log.directory, offset),
       onFatal() {}
     })
-    return { kind: 'checked', ...checked }
+    return { kind: 'checked', ...checkedLog }
   } catch (error) {
     return outcomeOfError(error)
   }

@@ -11,13 +11,13 @@ import {
 } from './check-protocol.ts'
 
 /** Checks mostly wait for fsync, so two concurrent ones finish sooner than two sequential ones. */
-const THREADS = 2
+const THREAD_COUNT = 2
 
 export interface CheckHost {
   readonly probe: LogProbe
   /** Throws if the checkpoint cannot be written. */
   readonly lowerRecoveryPoint: (log: LogToCheck, offset: number) => void
-  /** `bytes` more of the last segment are checked. */
+  /** Reports that a further `bytes` of the log's last segment have been checked. */
   readonly onChecked: (log: LogToCheck, bytes: number) => void
   readonly onOutcome: (log: LogToCheck, outcome: CheckOutcome) => void
 }
@@ -36,39 +36,39 @@ export class CheckThreads implements LogChecker {
   readonly #workers = new Set<Worker>()
 
   async check(logs: readonly LogToCheck[], host: CheckHost): Promise<void> {
-    const waiting = logs.values()
-    const count = Math.min(THREADS, logs.length)
-    await Promise.all(Array.from({ length: count }, () => this.#run(waiting, host)))
+    const pendingLogs = logs.values()
+    const count = Math.min(THREAD_COUNT, logs.length)
+    await Promise.all(Array.from({ length: count }, () => this.#run(pendingLogs, host)))
   }
 
   stop(): void {
     for (const worker of this.#workers) void worker.terminate()
   }
 
-  /** Runs one thread, which takes logs from `waiting` until none is left. */
-  #run(waiting: Iterator<LogToCheck>, host: CheckHost): Promise<void> {
-    const lowered = new Int32Array(new SharedArrayBuffer(4))
-    const workerData: CheckThreadData = { lowered: lowered.buffer }
+  /** Runs one thread, which takes logs from `pendingLogs` until none is left. */
+  #run(pendingLogs: Iterator<LogToCheck>, host: CheckHost): Promise<void> {
+    const resultFlag = new Int32Array(new SharedArrayBuffer(4))
+    const workerData: CheckThreadData = { lowered: resultFlag.buffer }
     const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { workerData, name: 'recovery' })
     this.#workers.add(worker)
     let log: LogToCheck | undefined
-    const next = (): void => {
-      log = waiting.next().value as LogToCheck | undefined
+    const sendNextLog = (): void => {
+      log = pendingLogs.next().value as LogToCheck | undefined
       if (log === undefined) void worker.terminate()
       else worker.postMessage(log)
     }
     worker.on('message', (message: CheckMessage) => {
       if (log === undefined) return
-      if (message.kind === 'probe') forward(host.probe, message)
+      if (message.kind === 'probe') forwardProbeCall(host.probe, message)
       else if (message.kind === 'checked') host.onChecked(log, message.bytes)
       else if (message.kind === 'lower')
-        respond(lowered, () => host.lowerRecoveryPoint(log as LogToCheck, message.offset))
+        respond(resultFlag, () => host.lowerRecoveryPoint(log as LogToCheck, message.offset))
       else {
         host.onOutcome(log, message.outcome)
-        next()
+        sendNextLog()
       }
     })
-    next()
+    sendNextLog()
     return new Promise(resolve => {
       // The error recurs, with its stack, when the log is opened.
       worker.on('error', () => {})
@@ -80,19 +80,19 @@ export class CheckThreads implements LogChecker {
   }
 }
 
-function forward(probe: LogProbe, { call }: Extract<CheckMessage, { kind: 'probe' }>): void {
+function forwardProbeCall(probe: LogProbe, { call }: Extract<CheckMessage, { kind: 'probe' }>): void {
   const method = probe[call.name] as (...args: readonly unknown[]) => void
   method.apply(probe, call.args)
 }
 
-function respond(lowered: Int32Array, lower: () => void): void {
+function respond(resultFlag: Int32Array, lowerCheckpoint: () => void): void {
   let result = NOT_LOWERED
   try {
-    lower()
+    lowerCheckpoint()
     result = LOWERED
   } catch {
     // The thread fails this log with its own error and leaves the files unchanged.
   }
-  Atomics.store(lowered, 0, result)
-  Atomics.notify(lowered, 0)
+  Atomics.store(resultFlag, 0, result)
+  Atomics.notify(resultFlag, 0)
 }
