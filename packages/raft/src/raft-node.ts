@@ -37,27 +37,27 @@ export interface RaftNodeParts<Result> {
 
 /** A standalone Raft node, created by `startRaftNode`. A request that Raft rejects fails with RaftError. */
 export class RaftNode<Result> {
-  readonly #parts: RaftNodeParts<Result>
+  readonly #components: RaftNodeParts<Result>
   #isStopped = false
 
   constructor(parts: RaftNodeParts<Result>) {
-    this.#parts = parts
+    this.#components = parts
     this.#tick()
   }
 
   get status(): RaftStatus {
-    const { raft } = this.#parts.driver
+    const { raft } = this.#components.driver
     const { role, term, commitIndex, appliedIndex, isRecovering } = raft
     const { voters, learners } = raft.membership
     const leader = [...voters, ...learners].find(({ id }) => id === raft.leader) ?? null
-    const { address } = this.#parts
+    const { address } = this.#components
     return { id: raft.id, address, role, term, leader, voters, learners, commitIndex, appliedIndex, isRecovering }
   }
 
   /** Resolves with what the state machine returned, when the command is durable on a majority and applied here. */
   propose(command: Uint8Array): Promise<Result> {
     return new Promise((resolve, reject) => {
-      this.#parts.driver.propose(command, outcome => this.#settle(outcome, resolve, reject))
+      this.#components.driver.propose(command, outcome => this.#settle(outcome, resolve, reject))
     })
   }
 
@@ -67,58 +67,58 @@ export class RaftNode<Result> {
    */
   read(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#parts.driver.read(outcome => this.#settle(outcome, () => resolve(), reject))
+      this.#components.driver.read(outcome => this.#settle(outcome, () => resolve(), reject))
     })
   }
 
   /** Adds the node at `address` as a learner, promotes it to voter, and resolves with its id. Leader only. */
   async addMember(address: string): Promise<NodeId> {
-    const { id } = await this.#parts.transport.handshake(address)
+    const { id } = await this.#components.transport.handshake(address)
     const { voters, learners } = this.status
     if (voters.some(voter => voter.id === id)) return id
     if (!learners.some(learner => learner.id === id)) {
-      await this.#change({ kind: 'add-learner', member: { id, address } })
+      await this.#changeMembership({ kind: 'add-learner', member: { id, address } })
     }
-    await this.#change({ kind: 'promote', id })
+    await this.#changeMembership({ kind: 'promote', id })
     return id
   }
 
   /** Removes a member, which may be the leader itself, and resolves when the change is committed. Leader only. */
   async removeMember(id: NodeId): Promise<void> {
-    await this.#change({ kind: 'remove', id })
+    await this.#changeMembership({ kind: 'remove', id })
   }
 
   /** Transfers leadership to voter `to`, or to one that the leader picks. Resolves when this node has stepped down. */
   async transferLeadership(to: NodeId | null = null): Promise<void> {
-    const { driver } = this.#parts
+    const { driver } = this.#components
     const rejection = driver.raft.transferLeadership(to)
     driver.work()
     if (rejection !== null) throw this.#error(rejection)
-    while (driver.raft.role === 'leader' && driver.raft.isTransferringLeadership) await this.#pause()
+    while (driver.raft.role === 'leader' && driver.raft.isTransferringLeadership) await this.#waitBeforeRetry()
     if (driver.raft.role === 'leader') throw this.#error('handing-over')
   }
 
   /** Shuts down gracefully. A leader first transfers its leadership, so that no failure detection is needed. */
   async stop(): Promise<void> {
     if (this.#isStopped) return
-    const { driver, clock } = this.#parts
-    const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
+    const { driver, clock } = this.#components
+    const deadlineMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
     if (driver.raft.role === 'leader' && driver.raft.transferLeadership() === null) {
       driver.work()
-      while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) await this.#pause()
+      while (driver.raft.role === 'leader' && clock.monotonicMs() < deadlineMs) await this.#waitBeforeRetry()
     }
     this.#isStopped = true
     driver.stop()
-    await this.#parts.close()
+    await this.#components.close()
   }
 
-  async #change(change: MembershipChange): Promise<void> {
-    const { driver, clock } = this.#parts
+  async #changeMembership(change: MembershipChange): Promise<void> {
+    const { driver, clock } = this.#components
     for (;;) {
       const rejection = await changeMembers(driver, change, clock)
       if (rejection === null) return
       if (rejection !== 'not-caught-up') throw this.#error(rejection)
-      await this.#pause()
+      await this.#waitBeforeRetry()
     }
   }
 
@@ -132,12 +132,12 @@ export class RaftNode<Result> {
     return new RaftError(code, leader === null || leader.id === id ? null : leader.address)
   }
 
-  #pause(): Promise<void> {
-    return new Promise(resolve => this.#parts.clock.after(RETRY_MS, resolve))
+  #waitBeforeRetry(): Promise<void> {
+    return new Promise(resolve => this.#components.clock.after(RETRY_MS, resolve))
   }
 
   #tick(): void {
-    const { clock, driver, tickMs } = this.#parts
+    const { clock, driver, tickMs } = this.#components
     clock.after(tickMs, () => {
       if (this.#isStopped) return
       driver.tick()

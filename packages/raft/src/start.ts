@@ -81,7 +81,7 @@ async function closeAll(closers: Closers): Promise<void> {
 
 async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Closers): Promise<RaftNode<Result>> {
   const { clock = nodeClock, disk = nodeDisk, prng = nodePrng, cluster, name } = options
-  const identity = { cluster, id: `${name}-${hexOf(prng, 4)}` }
+  const identity = { cluster, id: `${name}-${randomHex(prng, 4)}` }
   const onFatal = options.onFatal ?? throwUncaught
   const opened = await DiskStorage.open({ ...options, disk, clock, identity, onFatal })
   closers.push(() => opened.storage.close())
@@ -90,7 +90,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     cluster,
     clock,
     id: opened.identity.id,
-    incarnation: hexOf(prng, 8),
+    incarnation: randomHex(prng, 8),
     advertised: options.advertised,
     sockets: options.sockets ?? plainSockets(),
     limits: options.transportLimits ?? {},
@@ -142,16 +142,16 @@ async function bootstrapIfNew<Result>(
  * again, so the result is null.
  */
 async function discoverInitialVoters(
-  founders: readonly string[],
+  voterAddresses: readonly string[],
   self: Member,
   transport: TcpTransport,
   clock: Clock
 ): Promise<readonly Member[] | null> {
-  if (founders.length === 0) return null
-  if (founders.length === 1) return [self]
-  if (founders[0] !== self.address) return null
-  const others = await Promise.all(
-    founders.slice(1).map(async address => {
+  if (voterAddresses.length === 0) return null
+  if (voterAddresses.length === 1) return [self]
+  if (voterAddresses[0] !== self.address) return null
+  const peers = await Promise.all(
+    voterAddresses.slice(1).map(async address => {
       for (;;) {
         const response = await transport.handshake(address).catch(() => null)
         if (response !== null) return { id: response.id, address, isNew: response.isNew }
@@ -159,15 +159,15 @@ async function discoverInitialVoters(
       }
     })
   )
-  if (others.some(peer => !peer.isNew)) return null
-  return [self, ...others.map(({ id, address }) => ({ id, address }))]
+  if (peers.some(peer => !peer.isNew)) return null
+  return [self, ...peers.map(({ id, address }) => ({ id, address }))]
 }
 
 function isNew({ stored }: OpenedStorage): boolean {
   return stored.snapshot.membership.voters.length === 0 && stored.entries.length === 0
 }
 
-function hexOf(prng: Prng, bytes: number): string {
+function randomHex(prng: Prng, bytes: number): string {
   return Buffer.from(prng.bytes(bytes)).toString('hex')
 }
 

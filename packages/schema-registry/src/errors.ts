@@ -20,14 +20,14 @@ export const errors = {
   versionNotFound: (version: number) => new RegistryError(40402, `version ${version} not found`),
   schemaNotFound: (id?: number | string) =>
     new RegistryError(40403, id === undefined ? 'schema not found in this subject' : `schema ${id} not found`),
-  subjectSoftDeleted: (subject: string) => new RegistryError(40404, alreadyDeleted(`subject '${subject}'`)),
-  subjectNotSoftDeleted: (subject: string) => new RegistryError(40405, stillLive(`subject '${subject}'`)),
+  subjectSoftDeleted: (subject: string) => new RegistryError(40404, alreadyDeletedMessage(`subject '${subject}'`)),
+  subjectNotSoftDeleted: (subject: string) => new RegistryError(40405, notSoftDeletedMessage(`subject '${subject}'`)),
   versionSoftDeleted: (subject: string, version: number) =>
-    new RegistryError(40406, alreadyDeleted(`version ${version} of '${subject}'`)),
+    new RegistryError(40406, alreadyDeletedMessage(`version ${version} of '${subject}'`)),
   versionNotSoftDeleted: (subject: string, version: number) =>
-    new RegistryError(40407, stillLive(`version ${version} of '${subject}'`)),
-  noConfig: (subject: string) => new RegistryError(40408, inherits(subject, 'config')),
-  noMode: (subject: string) => new RegistryError(40409, inherits(subject, 'mode')),
+    new RegistryError(40407, notSoftDeletedMessage(`version ${version} of '${subject}'`)),
+  noConfig: (subject: string) => new RegistryError(40408, inheritedSettingMessage(subject, 'config')),
+  noMode: (subject: string) => new RegistryError(40409, inheritedSettingMessage(subject, 'mode')),
   incompatible: (subject: string, problems: readonly string[]) =>
     new RegistryError(
       // Confluent's registry returns 40901 since 8.0.4, and 409 before. Clients match on 409 and on the words
@@ -57,14 +57,14 @@ export const errors = {
   store: (message: string) => new RegistryError(50001, message)
 }
 
-function alreadyDeleted(what: string): string {
-  return `${what} is already soft-deleted; add ?permanent=true to hard-delete it`
+function alreadyDeletedMessage(resource: string): string {
+  return `${resource} is already soft-deleted; add ?permanent=true to hard-delete it`
 }
 
-function stillLive(what: string): string {
-  return `${what} is live; soft-delete it before you hard-delete it`
+function notSoftDeletedMessage(resource: string): string {
+  return `${resource} is live; soft-delete it before you hard-delete it`
 }
 
-function inherits(subject: string, setting: string): string {
+function inheritedSettingMessage(subject: string, setting: string): string {
   return `subject '${subject}' has no ${setting} of its own; ?defaultToGlobal=true returns the inherited one`
 }

@@ -12,7 +12,7 @@ export interface SchemaVersion extends StoredSchema {
 }
 
 /** The ids of one context. Contexts do not share ids. */
-interface Ids {
+interface ContextIds {
   max: number
   /** The id in the last `max-id` record. */
   recordedMax: number
@@ -30,8 +30,8 @@ export interface SchemaCounts {
 export class RegistryState {
   readonly #subjects = new Map<string, Map<number, SchemaVersion>>()
   /** A cache of sorted versions; a change to a subject invalidates its entry. */
-  readonly #ordered = new Map<string, readonly SchemaVersion[]>()
-  readonly #ids = new Map<string, Ids>()
+  readonly #sortedVersionCache = new Map<string, readonly SchemaVersion[]>()
+  readonly #ids = new Map<string, ContextIds>()
   readonly #referrers = new Map<string, Set<SchemaVersion>>()
   readonly #configs = new Map<string | null, JsonObject>()
   readonly #modes = new Map<string | null, Mode>()
@@ -51,13 +51,13 @@ export class RegistryState {
 
   /** All versions of a subject, oldest first, including soft-deleted versions. */
   versions(subject: string): readonly SchemaVersion[] {
-    const known = this.#ordered.get(subject)
-    if (known !== undefined) return known
+    const cachedVersions = this.#sortedVersionCache.get(subject)
+    if (cachedVersions !== undefined) return cachedVersions
     const versions = this.#subjects.get(subject)
     if (versions === undefined) return []
-    const ordered = [...versions.values()].toSorted((left, right) => left.version - right.version)
-    this.#ordered.set(subject, ordered)
-    return ordered
+    const sortedVersions = [...versions.values()].toSorted((left, right) => left.version - right.version)
+    this.#sortedVersionCache.set(subject, sortedVersions)
+    return sortedVersions
   }
 
   version(subject: string, version: number): SchemaVersion | undefined {
@@ -73,7 +73,7 @@ export class RegistryState {
     return version === -1 ? this.latest(subject) : this.version(subject, version)
   }
 
-  /** If `text` names only a context, true if that context has any subject. */
+  /** Whether the subject exists. If `text` names only a context, whether that context has any subject. */
   hasSubject(text: string, withDeleted: boolean): boolean {
     const exists = (subject: string): boolean =>
       this.versions(subject).some(({ isDeleted }) => withDeleted || !isDeleted)
@@ -144,9 +144,9 @@ export class RegistryState {
               guid: guidOf(record.value)
             })
       case 'config':
-        return set(this.#configs, record.subject, record.value)
+        return setOrDelete(this.#configs, record.subject, record.value)
       case 'mode':
-        return set(this.#modes, record.subject, record.value)
+        return setOrDelete(this.#modes, record.subject, record.value)
       case 'delete-subject':
         for (const version of this.versions(record.subject)) {
           if (version.version <= record.version && !version.isDeleted) this.#put({ ...version, isDeleted: true })
@@ -169,11 +169,11 @@ export class RegistryState {
   #put(schema: SchemaVersion): void {
     const { subject, version, id, guid } = schema
     const ids = this.#idsOf(contextOf(subject))
-    const [other] = ids.versions.get(id)?.values() ?? []
+    const [idOwner] = ids.versions.get(id)?.values() ?? []
     // An id never changes its schema. If two concurrent registries assigned it twice, the first record wins.
-    if (other !== undefined && other.schema !== schema.schema) return
+    if (idOwner !== undefined && idOwner.schema !== schema.schema) return
     this.#remove(subject, version)
-    this.#ordered.delete(subject)
+    this.#sortedVersionCache.delete(subject)
     getOrCreate(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
     const versionsWithId = getOrCreate(ids.versions, id, () => new Map<string, SchemaVersion>())
     if ((versionsWithId.get(subject)?.version ?? 0) <= version) versionsWithId.set(subject, schema)
@@ -189,13 +189,13 @@ export class RegistryState {
     const versions = this.#subjects.get(subject)
     const schema = versions?.get(version)
     if (versions === undefined || schema === undefined) return
-    this.#ordered.delete(subject)
+    this.#sortedVersionCache.delete(subject)
     versions.delete(version)
     if (versions.size === 0) this.#subjects.delete(subject)
     const ids = this.#idsOf(contextOf(subject))
     const versionsWithId = ids.versions.get(schema.id)
     if (versionsWithId?.get(subject) === schema) {
-      set(versionsWithId, subject, latestWith(schema.id, versions.values()))
+      setOrDelete(versionsWithId, subject, latestWithId(schema.id, versions.values()))
     }
     if (versionsWithId?.size === 0) {
       ids.versions.delete(schema.id)
@@ -210,15 +210,16 @@ export class RegistryState {
   }
 
   #clear(scope: string | null): void {
-    const { context, subject: only } = parseSubject(scope ?? '')
+    const { context, subject: scopeSubject } = parseSubject(scope ?? '')
     for (const subject of this.#subjects.keys()) {
-      const isInScope = only === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
+      const isInScope =
+        scopeSubject === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
       if (!isInScope) continue
       for (const { version, isDeleted } of this.versions(subject)) if (isDeleted) this.#remove(subject, version)
     }
   }
 
-  #idsOf(context: string): Ids {
+  #idsOf(context: string): ContextIds {
     return getOrCreate(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
   }
 }
@@ -226,13 +227,14 @@ export class RegistryState {
 /** The scopes that a subject's settings come from, nearest first. */
 export function scopesOf(subject: string | null): readonly (string | null)[] {
   const context = subject === null ? DEFAULT_CONTEXT : contextOf(subject)
-  const whole = context === DEFAULT_CONTEXT ? null : contextPrefix(context)
-  return [...new Set([subject, whole, contextPrefix(GLOBAL_CONTEXT)])]
+  const contextScope = context === DEFAULT_CONTEXT ? null : contextPrefix(context)
+  return [...new Set([subject, contextScope, contextPrefix(GLOBAL_CONTEXT)])]
 }
 
-function latestWith(id: number, versions: Iterable<SchemaVersion>): SchemaVersion | null {
+function latestWithId(id: number, versions: Iterable<SchemaVersion>): SchemaVersion | null {
   let latest: SchemaVersion | null = null
-  for (const each of versions) if (each.id === id && each.version > (latest?.version ?? 0)) latest = each
+  for (const candidate of versions)
+    if (candidate.id === id && candidate.version > (latest?.version ?? 0)) latest = candidate
   return latest
 }
 
@@ -241,14 +243,14 @@ function referenceKey(subject: string, version: number): string {
 }
 
 function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
-  const known = map.get(key)
-  if (known !== undefined) return known
-  const created = create()
-  map.set(key, created)
-  return created
+  const existingValue = map.get(key)
+  if (existingValue !== undefined) return existingValue
+  const newValue = create()
+  map.set(key, newValue)
+  return newValue
 }
 
-function set<K, V>(map: Map<K, V>, key: K, value: V | null): void {
+function setOrDelete<K, V>(map: Map<K, V>, key: K, value: V | null): void {
   if (value === null) map.delete(key)
   else map.set(key, value)
 }

@@ -20,7 +20,7 @@ export function parseSubject(text: string): SubjectName {
     : { context: text.slice(1, end), subject: text.slice(end + 1) }
 }
 
-/** Empty for the default context. */
+/** Returns the subject prefix of a context, such as `:.staging:`. The default context has an empty prefix. */
 export function contextPrefix(context: string): string {
   return context === DEFAULT_CONTEXT ? '' : `:${context}:`
 }
@@ -29,7 +29,7 @@ export function subjectText({ context, subject }: SubjectName): string {
   return `${contextPrefix(context)}${subject}`
 }
 
-/** `:.:orders` is `orders`. */
+/** Returns the canonical form of a subject name. For example, `:.:orders` becomes `orders`. */
 export function normalizeSubject(text: string): string {
   return subjectText(parseSubject(text))
 }
@@ -46,9 +46,9 @@ export function relativeTo(parent: string, subject: string): string {
 
 /** `staging`, `.staging` and `:.staging:` are the same context. Null for an invalid name. */
 export function parseContext(text: string): string | null {
-  const bare = text.replace(/^:/, '').replace(/:$/, '')
-  if (bare.includes(':')) return null
-  return bare.startsWith('.') ? bare : `.${bare}`
+  const name = text.replace(/^:/, '').replace(/:$/, '')
+  if (name.includes(':')) return null
+  return name.startsWith('.') ? name : `.${name}`
 }
 
 export function isValidSubject(text: string, isForSettings: boolean): boolean {

@@ -47,8 +47,8 @@ export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: num
   }
   if (baseOffset < 0) return 0
   const { indexIntervalBytes } = LOG_CONFIG_DEFAULTS
-  const silent = { onIndexRebuilt() {}, onSyncNeeded() {} }
-  const context = { disk, directory, indexIntervalBytes, openFiles: new OpenFiles(1), ...silent }
+  const noopCallbacks = { onIndexRebuilt() {}, onSyncNeeded() {} }
+  const context = { disk, directory, indexIntervalBytes, openFiles: new OpenFiles(1), ...noopCallbacks }
   const segment = openSegment(context, { baseOffset, nextBaseOffset: -1, nowMs: 0 })
   try {
     const { sizeBytes } = segment

@@ -24,7 +24,7 @@ export class CompactionGaps {
   readonly #disk: Disk
   #extents: readonly SegmentExtent[]
 
-  /** `names`: the directory's listing. */
+  /** Loads the file if it appears in `names`, the listing of the partition directory. */
   constructor(disk: Disk, directory: string, names: readonly string[]) {
     this.#disk = disk
     this.path = `${directory}/${COMPACTION_GAPS_FILE}`
@@ -38,28 +38,32 @@ export class CompactionGaps {
     }))
   }
 
-  /** Entries for this base offset: two if a swap was the last change, for the old and the new data file. */
+  /** The entries for a base offset. After a segment swap there are two, for the old and the new data file. */
   extentsAt(baseOffset: number): readonly SegmentExtent[] {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
 
   /** Whether the latest entry for this segment's base offset describes another file. */
   isReplaced({ baseOffset, sizeBytes }: SegmentExtent): boolean {
-    const latest = this.#extents.findLast(extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset)
-    return latest !== undefined && (latest.baseOffset !== baseOffset || latest.sizeBytes !== sizeBytes)
+    const latestExtent = this.#extents.findLast(
+      extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset
+    )
+    return (
+      latestExtent !== undefined && (latestExtent.baseOffset !== baseOffset || latestExtent.sizeBytes !== sizeBytes)
+    )
   }
 
   /** Adds entries and drops those that match none of `segments`. Durable when it returns. */
-  record(added: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
-    const current = new Set(segments.map(rowOf))
-    const extents = [...this.#extents.filter(extent => current.has(rowOf(extent))), ...added]
+  record(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
+    const currentRows = new Set(segments.map(rowOf))
+    const extents = [...this.#extents.filter(extent => currentRows.has(rowOf(extent))), ...newExtents]
     this.#write(extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset })))
   }
 
   /** After a truncation, new segments may reuse the base offsets above `endOffset`. Durable when it returns. */
   truncateFromEnd(endOffset: number): void {
-    const retained = this.#extents.filter(extent => extent.endOffset <= endOffset)
-    if (retained.length < this.#extents.length) this.#write(retained)
+    const retainedExtents = this.#extents.filter(extent => extent.endOffset <= endOffset)
+    if (retainedExtents.length < this.#extents.length) this.#write(retainedExtents)
   }
 
   #write(extents: readonly SegmentExtent[]): void {

@@ -5,9 +5,9 @@ export interface LogConfig {
   readonly segmentBytes: number
   /** Roll when the active segment's first record is older than this [segment.ms]. */
   readonly segmentMs: number
-  /** A shorter `segmentMs` from local retention, for segments that are worth an upload. Default: none. */
+  /** A shorter `segmentMs` derived from local retention, for segments large enough to upload to tiered storage. */
   readonly localSegmentMs?: number
-  /** Up to this much is taken off segmentMs, so that partitions do not roll together [segment.jitter.ms]. Default 0. */
+  /** The maximum jitter subtracted from segmentMs, to stagger segment rolls [segment.jitter.ms]. Default: 0. */
   readonly segmentJitterMs?: number
   /** One index entry per this many bytes of batches [index.interval.bytes]. */
   readonly indexIntervalBytes: number
@@ -59,7 +59,7 @@ export const LOG_CONFIG_DEFAULTS: LogConfig = {
   producerIdExpirationMs: 24 * 3_600_000
 }
 
-/** segment.ms of one log: `jitterShare` (0 … 1) of the jitter is taken off, so that partitions do not roll together. */
+/** A log's effective segment.ms: subtracts `jitterShare` (0 to 1) of the jitter, to stagger segment rolls. */
 export function segmentMsOf(config: LogConfig, jitterShare: number): number {
   return config.segmentMs - Math.floor((config.segmentJitterMs ?? 0) * jitterShare)
 }

@@ -14,7 +14,7 @@ interface EpochBatch extends EpochStart {
   readonly lastOffset?: number
 }
 
-const UNDEFINED: EpochEnd = { epoch: -1, endOffset: -1 }
+const UNDEFINED_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 }
 
 /**
  * The leader epoch cache (KIP-101): pairs of epoch and start offset, both increasing. The file
@@ -26,7 +26,7 @@ export class EpochCache {
   readonly #disk: Disk
   readonly #path: string
   #epochs: readonly number[] = []
-  #starts: readonly number[] = []
+  #startOffsets: readonly number[] = []
   /** The latest epoch in the checkpoint file. */
   #savedEpoch = -1
   /** The latest epoch known to have a batch in the log. */
@@ -55,26 +55,26 @@ export class EpochCache {
   /** The start offset of the first epoch that has batches but is missing from the file, or Infinity. */
   get unsavedOffset(): number {
     if (!this.#hasFile || this.#writtenEpoch <= this.#savedEpoch) return Number.POSITIVE_INFINITY
-    return this.#starts[this.#epochs.findIndex(epoch => epoch > this.#savedEpoch)] ?? Number.POSITIVE_INFINITY
+    return this.#startOffsets[this.#epochs.findIndex(epoch => epoch > this.#savedEpoch)] ?? Number.POSITIVE_INFINITY
   }
 
   get entries(): readonly { epoch: number; startOffset: number }[] {
-    return this.#epochs.map((epoch, i) => ({ epoch, startOffset: this.#starts[i] as number }))
+    return this.#epochs.map((epoch, i) => ({ epoch, startOffset: this.#startOffsets[i] as number }))
   }
 
   /** Durably records the start offset of an epoch. Ignores an epoch that is already saved, or older than the latest. */
   assign(epoch: number, startOffset: number): void {
     if (epoch <= this.#savedEpoch || epoch < this.latestEpoch) return
-    const { epochs, starts } = this.#with(epoch, startOffset)
-    this.#change(epochs, starts)
+    const { epochs, starts } = this.#entriesWith(epoch, startOffset)
+    this.#persist(epochs, starts)
   }
 
   /** Like `assign`, but in memory only. Losing an epoch without records in a crash is harmless. */
   assignInMemory(epoch: number, startOffset: number): void {
     if (epoch <= this.latestEpoch) return
-    const { epochs, starts } = this.#with(epoch, startOffset)
+    const { epochs, starts } = this.#entriesWith(epoch, startOffset)
     this.#epochs = epochs
-    this.#starts = starts
+    this.#startOffsets = starts
   }
 
   /**
@@ -93,18 +93,18 @@ export class EpochCache {
    */
   save(): void {
     if (this.#writtenEpoch <= this.#savedEpoch) return
-    if (this.#hasFile) return this.#change(this.#epochs, this.#starts)
+    if (this.#hasFile) return this.#persist(this.#epochs, this.#startOffsets)
     withFile(this.#disk, this.#path, { create: true }, file => {
       file.truncate(0)
-      file.write([checkpointBytes(rowsOf(this.#epochs, this.#starts))], 0)
+      file.write([checkpointBytes(rowsOf(this.#epochs, this.#startOffsets))], 0)
     })
-    this.#saved()
+    this.#markSaved()
   }
 
   /** The epoch that wrote `offset`; −1 when it is older than the first pair. */
   epochOf(offset: number): number {
-    let i = this.#starts.length - 1
-    while (i >= 0 && (this.#starts[i] as number) > offset) i--
+    let i = this.#startOffsets.length - 1
+    while (i >= 0 && (this.#startOffsets[i] as number) > offset) i--
     return this.#epochs[i] ?? -1
   }
 
@@ -116,17 +116,21 @@ export class EpochCache {
    * - newer than all, or the cache is empty: (−1, −1).
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
-    if (epoch < 0 || epoch > this.latestEpoch) return UNDEFINED
+    if (epoch < 0 || epoch > this.latestEpoch) return UNDEFINED_EPOCH_END
     if (epoch === this.latestEpoch) return { epoch, endOffset: logEndOffset }
-    let next = 0
-    while ((this.#epochs[next] as number) <= epoch) next++
-    return { epoch: next === 0 ? epoch : (this.#epochs[next - 1] as number), endOffset: this.#starts[next] as number }
+    let nextIndex = 0
+    while ((this.#epochs[nextIndex] as number) <= epoch) nextIndex++
+    return {
+      epoch: nextIndex === 0 ? epoch : (this.#epochs[nextIndex - 1] as number),
+      endOffset: this.#startOffsets[nextIndex] as number
+    }
   }
 
   /** Removes the epochs that start at or after `endOffset`. */
   truncateFromEnd(endOffset: number): void {
-    const retained = this.#countBelow(endOffset)
-    if (retained < this.#starts.length) this.#change(this.#epochs.slice(0, retained), this.#starts.slice(0, retained))
+    const retainedCount = this.#countBelow(endOffset)
+    if (retainedCount < this.#startOffsets.length)
+      this.#persist(this.#epochs.slice(0, retainedCount), this.#startOffsets.slice(0, retainedCount))
   }
 
   /**
@@ -134,11 +138,11 @@ export class EpochCache {
    * only, because recovery does the same after loading the file.
    */
   truncateFromStart(startOffset: number): void {
-    let covering = this.#starts.length - 1
-    while (covering > 0 && (this.#starts[covering] as number) > startOffset) covering--
-    if (covering < 0 || (this.#starts[covering] as number) >= startOffset) return
-    this.#epochs = this.#epochs.slice(covering)
-    this.#starts = [startOffset, ...this.#starts.slice(covering + 1)]
+    let epochIndex = this.#startOffsets.length - 1
+    while (epochIndex > 0 && (this.#startOffsets[epochIndex] as number) > startOffset) epochIndex--
+    if (epochIndex < 0 || (this.#startOffsets[epochIndex] as number) >= startOffset) return
+    this.#epochs = this.#epochs.slice(epochIndex)
+    this.#startOffsets = [startOffset, ...this.#startOffsets.slice(epochIndex + 1)]
   }
 
   /**
@@ -146,11 +150,11 @@ export class EpochCache {
    * epoch. Rewrites the file only if it lists such an epoch.
    */
   removeEmpty(endOffset: number): void {
-    const retained = this.#countBelow(endOffset)
-    if (retained === this.#starts.length) return
-    if ((this.#epochs[retained] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
-    this.#epochs = this.#epochs.slice(0, retained)
-    this.#starts = this.#starts.slice(0, retained)
+    const retainedCount = this.#countBelow(endOffset)
+    if (retainedCount === this.#startOffsets.length) return
+    if ((this.#epochs[retainedCount] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
+    this.#epochs = this.#epochs.slice(0, retainedCount)
+    this.#startOffsets = this.#startOffsets.slice(0, retainedCount)
     this.#writtenEpoch = Math.min(this.#writtenEpoch, this.latestEpoch)
   }
 
@@ -161,28 +165,28 @@ export class EpochCache {
    */
   rebuild(batches: Iterable<EpochBatch>): void {
     this.#epochs = []
-    this.#starts = []
+    this.#startOffsets = []
     this.#writtenEpoch = -1
     let endOffset: number | undefined
     for (const { leaderEpoch, baseOffset, lastOffset } of batches) {
       this.recordBatch(leaderEpoch, endOffset ?? baseOffset)
       endOffset = lastOffset === undefined ? undefined : lastOffset + 1
     }
-    if (this.#hasFile) this.#change(this.#epochs, this.#starts)
+    if (this.#hasFile) this.#persist(this.#epochs, this.#startOffsets)
   }
 
-  #with(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
+  #entriesWith(epoch: number, startOffset: number): { readonly epochs: number[]; readonly starts: number[] } {
     // An epoch that never wrote a record has no range of its own.
-    const retained = this.#countBelow(startOffset)
+    const retainedCount = this.#countBelow(startOffset)
     return {
-      epochs: [...this.#epochs.slice(0, retained), epoch],
-      starts: [...this.#starts.slice(0, retained), startOffset]
+      epochs: [...this.#epochs.slice(0, retainedCount), epoch],
+      starts: [...this.#startOffsets.slice(0, retainedCount), startOffset]
     }
   }
 
   #countBelow(startOffset: number): number {
-    let count = this.#starts.length
-    while (count > 0 && (this.#starts[count - 1] as number) >= startOffset) count--
+    let count = this.#startOffsets.length
+    while (count > 0 && (this.#startOffsets[count - 1] as number) >= startOffset) count--
     return count
   }
 
@@ -198,20 +202,20 @@ export class EpochCache {
       starts.push(startOffset)
     }
     this.#epochs = epochs
-    this.#starts = starts
-    this.#saved()
+    this.#startOffsets = starts
+    this.#markSaved()
     return true
   }
 
   /** Updates memory only after the write, so that a change that failed on a full disk is retried. */
-  #change(epochs: readonly number[], starts: readonly number[]): void {
+  #persist(epochs: readonly number[], starts: readonly number[]): void {
     writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, starts))
     this.#epochs = epochs
-    this.#starts = starts
-    this.#saved()
+    this.#startOffsets = starts
+    this.#markSaved()
   }
 
-  #saved(): void {
+  #markSaved(): void {
     this.#hasFile = true
     this.#savedEpoch = this.latestEpoch
     this.#writtenEpoch = this.latestEpoch
@@ -250,9 +254,9 @@ export function saveCompactedEpochs(disk: Disk, directory: string, epochs: reado
 
 /** Call before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
-  const saved = readCompactedEpochs(disk, directory)
-  const retained = saved.filter(({ baseOffset }) => baseOffset < endOffset)
-  if (retained.length < saved.length) saveCompactedEpochs(disk, directory, retained)
+  const savedEpochs = readCompactedEpochs(disk, directory)
+  const retainedEpochs = savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
+  if (retainedEpochs.length < savedEpochs.length) saveCompactedEpochs(disk, directory, retainedEpochs)
 }
 
 function rowOf({ leaderEpoch, baseOffset }: EpochStart): string {

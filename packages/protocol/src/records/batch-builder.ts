@@ -7,7 +7,7 @@ import { decompressOrReject } from './invalid-record-error.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
 
-/** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
+/** The largest batch to compress with gzip. Every client supports gzip, but larger batches block the event loop. */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
 
 /** The header fields of a batch. The defaults are those of a non-idempotent producer. */
@@ -50,14 +50,14 @@ export class RecordBatchBuilder {
     return this
   }
 
-  /** By how much `append` would make the batch longer, uncompressed. */
+  /** The number of uncompressed bytes that appending `record` would add to the batch. */
   sizeOf(record: RecordInput): number {
     const timestampDelta = this.#recordCount === 0 ? 0 : record.timestamp - this.#baseTimestamp
     const bodyBytes = recordBodyBytes(record, timestampDelta, this.#recordCount)
     return varintSize(bodyBytes) + bodyBytes
   }
 
-  /** A new buffer each time. Needs at least one record. */
+  /** Encodes the batch into a new buffer. Requires at least one record. */
   build(options: BatchOptions = {}): Buffer {
     assert(this.#recordCount > 0, 'a batch has at least one record')
     const codec = options.codec ?? 'none'
@@ -72,8 +72,8 @@ export class RecordBatchBuilder {
   /** Like `build`, but compresses a batch that exceeds `bytesMax`. The result may still exceed it. */
   buildWithin(bytesMax: number, options: BatchOptions = {}): Buffer {
     if (this.sizeInBytes <= bytesMax) return this.build(options)
-    const gzipped = this.sizeInBytes <= GZIP_BYTES_MAX ? this.build({ ...options, codec: 'gzip' }) : null
-    return gzipped !== null && gzipped.length <= bytesMax ? gzipped : this.build({ ...options, codec: 'zstd' })
+    const gzipBatch = this.sizeInBytes <= GZIP_BYTES_MAX ? this.build({ ...options, codec: 'gzip' }) : null
+    return gzipBatch !== null && gzipBatch.length <= bytesMax ? gzipBatch : this.build({ ...options, codec: 'zstd' })
   }
 
   reset(): void {
@@ -84,14 +84,14 @@ export class RecordBatchBuilder {
   }
 
   #writeHeader(batch: Buffer, options: BatchOptions, codec: CodecName): void {
-    const bits =
+    const attributes =
       codecId(codec) |
       (options.isTransactional === true ? header.TRANSACTIONAL_BIT : 0) |
       (options.isControl === true ? header.CONTROL_BIT : 0)
     header.stampOffsetAndEpoch(batch, 0, options.baseOffset ?? 0, options.leaderEpoch ?? header.NONE)
     batch.writeInt32BE(batch.length - header.PREFIX_BYTES, header.LENGTH_AT)
     batch.writeInt8(header.MAGIC, header.MAGIC_AT)
-    batch.writeInt16BE(bits, header.ATTRIBUTES_AT)
+    batch.writeInt16BE(attributes, header.ATTRIBUTES_AT)
     batch.writeInt32BE(this.#recordCount - 1, header.LAST_OFFSET_DELTA_AT)
     header.writeInt64(batch, header.BASE_TIMESTAMP_AT, this.#baseTimestamp)
     header.writeInt64(batch, header.MAX_TIMESTAMP_AT, this.#maxTimestamp)
@@ -125,7 +125,7 @@ export interface EndMarker {
   readonly isCommit: boolean
   readonly coordinatorEpoch: number
   readonly timestamp: number
-  /** The producer's next transaction begins with this epoch (KIP-890). Not written. */
+  /** The producer's next transaction begins with this epoch (KIP-890). This flag is not stored in the marker. */
   readonly endsEpoch?: boolean
 }
 
@@ -145,9 +145,12 @@ export function buildEndMarker({ isCommit, coordinatorEpoch, timestamp, ...produ
  * `decompressedBytesMax`.
  */
 export function recompressBatch(batch: Buffer, codec: CodecName, decompressedBytesMax: number): Buffer {
-  const from = header.readCodec(batch, 0)
-  if (from === codec || from === undefined) return batch
-  const records = compress(codec, decompressOrReject(from, batch.subarray(header.RECORDS_START), decompressedBytesMax))
+  const sourceCodec = header.readCodec(batch, 0)
+  if (sourceCodec === codec || sourceCodec === undefined) return batch
+  const records = compress(
+    codec,
+    decompressOrReject(sourceCodec, batch.subarray(header.RECORDS_START), decompressedBytesMax)
+  )
   const result = Buffer.allocUnsafe(header.HEADER_BYTES + records.length)
   batch.copy(result, 0, 0, header.HEADER_BYTES)
   records.copy(result, header.RECORDS_START)

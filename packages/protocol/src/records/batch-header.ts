@@ -10,7 +10,7 @@ import { type CodecName, codecName } from '../compression/codec.ts'
  * rejects them by name.
  */
 export const BASE_OFFSET_AT = 0
-/** Counts everything after itself: size of the batch − PREFIX_BYTES. */
+/** The position of the batch length field, whose value is the batch size minus PREFIX_BYTES. */
 export const LENGTH_AT = 8
 export const LEADER_EPOCH_AT = 12
 export const MAGIC_AT = 16
@@ -23,15 +23,12 @@ export const PRODUCER_ID_AT = 43
 export const PRODUCER_EPOCH_AT = 51
 export const BASE_SEQUENCE_AT = 53
 export const RECORD_COUNT_AT = 57
-/** The records follow, as a whole compressed or not. */
+/** The position of the records, which may be compressed as a single block. */
 export const RECORDS_START = 61
 export const HEADER_BYTES = 61
 /** The size of the base offset and length fields, which the batch length excludes. */
 export const PREFIX_BYTES = 12
-/**
- * The CRC-32C covers everything from the attributes on, so that base offset and leader epoch can be stamped without
- * it.
- */
+/** The CRC-32C starts at the attributes, so setting the base offset or leader epoch does not invalidate it. */
 export const CRC_START = ATTRIBUTES_AT
 export const MAGIC = 2
 
@@ -47,9 +44,9 @@ export const NONE = -1
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime'
 
-const TWO_32 = 2 ** 32
-/** Sequences go from 0 to 2^31 − 1 and start again. */
-const SEQUENCES = 2 ** 31
+const TWO_POW_32 = 2 ** 32
+/** Producer sequence numbers wrap to 0 after 2^31 − 1. */
+const SEQUENCE_MODULUS = 2 ** 31
 
 export function readBaseOffset(buffer: Buffer, at: number): number {
   return readInt64Rounded(buffer, at + BASE_OFFSET_AT)
@@ -124,19 +121,19 @@ export function readTimestampType(buffer: Buffer, at: number): TimestampType {
   return (readAttributes(buffer, at) & LOG_APPEND_TIME_BIT) === 0 ? 'CreateTime' : 'LogAppendTime'
 }
 
-/** Undefined for the numbers 5–7, which no codec has. */
+/** Returns undefined for the unassigned codec ids 5–7. */
 export function readCodec(buffer: Buffer, at: number): CodecName | undefined {
   return codecName(readAttributes(buffer, at) & CODEC_BITS)
 }
 
 /** Sequence of the last record; meaningful when the base sequence is not NONE. */
 export function readLastSequence(buffer: Buffer, at: number): number {
-  return (readBaseSequence(buffer, at) + readLastOffsetDelta(buffer, at)) % SEQUENCES
+  return (readBaseSequence(buffer, at) + readLastOffsetDelta(buffer, at)) % SEQUENCE_MODULUS
 }
 
 /** Base sequence that the producer's next batch must have. */
 export function readNextSequence(buffer: Buffer, at: number): number {
-  return (readBaseSequence(buffer, at) + readLastOffsetDelta(buffer, at) + 1) % SEQUENCES
+  return (readBaseSequence(buffer, at) + readLastOffsetDelta(buffer, at) + 1) % SEQUENCE_MODULUS
 }
 
 /** Assigns the offset of the first record and the leader's epoch. Neither is under the CRC. */
@@ -152,7 +149,7 @@ export function setMaxTimestampAndType(buffer: Buffer, at: number, maxTimestamp:
   writeInt64(buffer, at + MAX_TIMESTAMP_AT, maxTimestamp)
 }
 
-/** CRC-32C of the batch in `start` … `end`, as its header should have it. */
+/** Computes the CRC-32C of the batch between `start` and `end`. */
 export function computeCrc(buffer: Buffer, start: number, end: number): number {
   return crc32c(buffer.subarray(start + CRC_START, end))
 }
@@ -161,14 +158,14 @@ export function recomputeCrc(buffer: Buffer, start: number, end: number): void {
   buffer.writeUInt32BE(computeCrc(buffer, start, end), start + CRC_AT)
 }
 
-/** Exact within ±(2^53 − 1), else rounded; never throws, never NaN. */
+/** Reads an int64, rounding values beyond ±(2^53 − 1). Never throws or returns NaN. */
 export function readInt64Rounded(buffer: Buffer, at: number): number {
-  return buffer.readInt32BE(at) * TWO_32 + buffer.readUInt32BE(at + 4)
+  return buffer.readInt32BE(at) * TWO_POW_32 + buffer.readUInt32BE(at + 4)
 }
 
 /** `value` must be an integer within ±(2^53 − 1). */
 export function writeInt64(buffer: Buffer, at: number, value: number): void {
-  buffer.writeInt32BE(Math.floor(value / TWO_32), at)
+  buffer.writeInt32BE(Math.floor(value / TWO_POW_32), at)
   // The low word modulo 2^32, for negative numbers too.
   buffer.writeInt32BE(value | 0, at + 4)
 }

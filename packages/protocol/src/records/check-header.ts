@@ -38,7 +38,7 @@ export function checkHeader(buffer: Buffer, start: number, end: number, rules: H
   return checkCodec(buffer, start, rules.apiVersion)
 }
 
-/** Exactly one batch of format 2 fills start … end. */
+/** Checks that the bytes between `start` and `end` are exactly one record batch with magic 2. */
 function checkFrame(buffer: Buffer, start: number, end: number): void {
   const sizeBytes = end - start
   if (sizeBytes < header.HEADER_BYTES) {
@@ -109,10 +109,13 @@ function checkProducer(buffer: Buffer, start: number): void {
 
 /** Rejects only unrepresentable timestamps; negative ones are valid. The topic's limits are checked per record. */
 function checkTimestamps(buffer: Buffer, start: number): void {
-  const base = header.readBaseTimestamp(buffer, start)
+  const baseTimestamp = header.readBaseTimestamp(buffer, start)
   const max = header.readMaxTimestamp(buffer, start)
-  if (!Number.isSafeInteger(base) || !Number.isSafeInteger(max)) {
-    reject(Errors.INVALID_TIMESTAMP, `base timestamp ${base} and maximum timestamp ${max} must be within ±(2^53 − 1)`)
+  if (!Number.isSafeInteger(baseTimestamp) || !Number.isSafeInteger(max)) {
+    reject(
+      Errors.INVALID_TIMESTAMP,
+      `base timestamp ${baseTimestamp} and maximum timestamp ${max} must be within ±(2^53 − 1)`
+    )
   }
 }
 

@@ -1,4 +1,4 @@
-// Checks every record of a batch against the rules of its topic, and lists those at fault.
+// Checks every record of a batch against the rules of its topic, and lists the invalid records.
 import { NONE } from './batch-header.ts'
 import type { RecordError } from './invalid-record-error.ts'
 import type { RecordCursor } from './record-cursor.ts'
@@ -16,11 +16,9 @@ export interface RecordRules {
 const RECORD_ERRORS_MAX = 100
 /** The zigzag encoding of −1. */
 const NULL_LENGTH = 1
-/**
- * Maximum bytes before the key in a record that `#runFastPath` checks: one is for the attributes, three for the offset.
- */
-const LENGTHS_BYTES_MAX = 10
-const KEY_MISSING = 'a compacted topic needs a key'
+/** The most bytes that `#runFastPath` reads before a key: attributes (1), offset delta (3), three varints (2 each). */
+const RECORD_PREFIX_BYTES_MAX = 10
+const MISSING_KEY_MESSAGE = 'a compacted topic needs a key'
 
 /**
  * Validates the records of one batch. Malformed bytes throw MalformedRecords. Violations of the topic's rules are
@@ -53,7 +51,7 @@ export class RecordCheck {
     if (cursor.varint() !== index) cursor.fail('its offset delta is not its position in the batch')
     const keyBytes = cursor.varint()
     cursor.skip(keyBytes, recordEnd)
-    if (keyBytes < 0 && isKeyRequired) this.#addError(index, KEY_MISSING)
+    if (keyBytes < 0 && isKeyRequired) this.#addError(index, MISSING_KEY_MESSAGE)
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
     if ((timestamp > timestampMax || timestamp < timestampMin) && timestamp !== NONE)
       this.#addTimestampError(index, timestamp)
@@ -83,30 +81,30 @@ export class RecordCheck {
     let recordStart = cursor.at
     for (; index < recordCount; index++) {
       let at = recordStart
-      if (at + LENGTHS_BYTES_MAX > end) break
-      let number = bytes[at++] as number
-      if (number >= 0x80) number = (number & 0x7f) | ((bytes[at++] as number) << 7)
-      const recordEnd = at + (number >>> 1)
-      if ((number & 1) !== 0 || number >= 0x4000 || recordEnd > end) break
+      if (at + RECORD_PREFIX_BYTES_MAX > end) break
+      let zigzag = bytes[at++] as number
+      if (zigzag >= 0x80) zigzag = (zigzag & 0x7f) | ((bytes[at++] as number) << 7)
+      const recordEnd = at + (zigzag >>> 1)
+      if ((zigzag & 1) !== 0 || zigzag >= 0x4000 || recordEnd > end) break
       at++
-      number = bytes[at++] as number
-      if (number >= 0x80) number = (number & 0x7f) | ((bytes[at++] as number) << 7)
-      const timestamp = baseTimestamp + ((number >>> 1) ^ -(number & 1))
-      if (number >= 0x4000 || timestamp > timestampMax || timestamp < timestampMin) break
-      number = bytes[at++] as number
-      if (number >= 0x80) number = (number & 0x7f) | ((bytes[at++] as number) << 7)
-      // Batches of more than 8,192 records are not rare.
-      if (number >= 0x4000) number = (number & 0x3fff) | ((bytes[at++] as number) << 14)
-      if (number !== index << 1 || number >= 0x200000) break
-      number = bytes[at++] as number
-      if (number >= 0x80) number = (number & 0x7f) | ((bytes[at++] as number) << 7)
-      if (number === NULL_LENGTH ? isKeyRequired : (number & 1) !== 0 || number >= 0x4000) break
-      at += number >>> 1
+      zigzag = bytes[at++] as number
+      if (zigzag >= 0x80) zigzag = (zigzag & 0x7f) | ((bytes[at++] as number) << 7)
+      const timestamp = baseTimestamp + ((zigzag >>> 1) ^ -(zigzag & 1))
+      if (zigzag >= 0x4000 || timestamp > timestampMax || timestamp < timestampMin) break
+      zigzag = bytes[at++] as number
+      if (zigzag >= 0x80) zigzag = (zigzag & 0x7f) | ((bytes[at++] as number) << 7)
+      // The offset delta needs a third byte in batches of more than 8,192 records, which are common.
+      if (zigzag >= 0x4000) zigzag = (zigzag & 0x3fff) | ((bytes[at++] as number) << 14)
+      if (zigzag !== index << 1 || zigzag >= 0x200000) break
+      zigzag = bytes[at++] as number
+      if (zigzag >= 0x80) zigzag = (zigzag & 0x7f) | ((bytes[at++] as number) << 7)
+      if (zigzag === NULL_LENGTH ? isKeyRequired : (zigzag & 1) !== 0 || zigzag >= 0x4000) break
+      at += zigzag >>> 1
       if (at + 2 >= recordEnd) break
-      number = bytes[at++] as number
-      if (number >= 0x80) number = (number & 0x7f) | ((bytes[at++] as number) << 7)
-      if ((number & 1) !== 0 || number >= 0x4000) break
-      at += number >>> 1
+      zigzag = bytes[at++] as number
+      if (zigzag >= 0x80) zigzag = (zigzag & 0x7f) | ((bytes[at++] as number) << 7)
+      if ((zigzag & 1) !== 0 || zigzag >= 0x4000) break
+      at += zigzag >>> 1
       if (at >= recordEnd) break
       if (bytes[at] === 0) at++
       else at = this.#skipHeaders(cursor, { index, at, recordEnd })
@@ -140,7 +138,7 @@ export class RecordCheck {
     cursor.skip(cursor.varint(), recordEnd)
     cursor.skipHeaders(cursor.varint(), recordEnd)
     if (cursor.at !== recordEnd) cursor.fail('its fields do not match its declared length')
-    if (keyBytes < 0 && isKeyRequired) this.#addError(index, KEY_MISSING)
+    if (keyBytes < 0 && isKeyRequired) this.#addError(index, MISSING_KEY_MESSAGE)
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
     if ((timestamp > timestampMax || timestamp < timestampMin) && timestamp !== NONE)
       this.#addTimestampError(index, timestamp)

@@ -11,7 +11,7 @@ export interface DeadLetterOrigin {
   readonly group: string
   readonly deliveryCount: number | null
   readonly message: string | null
-  /** Not in Kafka. The offset means nothing in a recreated topic, which has another id. */
+  /** A StreamBus extension: the source topic's id. It detects a recreated topic, in which the offset is invalid. */
   readonly topicId: string | null
   /** A StreamBus extension: how many dead-letter topics the record has passed through before this one. */
   readonly hops: number
@@ -35,13 +35,23 @@ export function deadLetterHeaders(origin: DeadLetterOrigin): RecordHeader[] {
 
 /** Returns null if the headers are missing. Any producer can forge them, so the result must not be trusted. */
 export function readDeadLetterOrigin(headers: readonly RecordHeader[]): DeadLetterOrigin | null {
-  const text = (name: string): string | null =>
+  const textHeader = (name: string): string | null =>
     headers.findLast(({ key }) => key === PREFIX + name)?.value?.toString() ?? null
-  const number = (name: string): number | null => (DECIMAL.test(text(name) ?? '') ? Number(text(name)) : null)
-  const [topic, partition, offset, group] = [text('topic'), number('partition'), number('offset'), text('group')]
+  const numberHeader = (name: string): number | null =>
+    DECIMAL.test(textHeader(name) ?? '') ? Number(textHeader(name)) : null
+  const [topic, partition, offset, group] = [
+    textHeader('topic'),
+    numberHeader('partition'),
+    numberHeader('offset'),
+    textHeader('group')
+  ]
   if (topic === null || partition === null || offset === null || group === null) return null
-  const details = { deliveryCount: number('delivery.count'), message: text('message'), topicId: text('topic.id') }
-  return { topic, partition, offset, group, ...details, hops: number('hops') ?? 0 }
+  const details = {
+    deliveryCount: numberHeader('delivery.count'),
+    message: textHeader('message'),
+    topicId: textHeader('topic.id')
+  }
+  return { topic, partition, offset, group, ...details, hops: numberHeader('hops') ?? 0 }
 }
 
 export function withoutDeadLetterHeaders(headers: readonly RecordHeader[]): RecordHeader[] {

@@ -8,16 +8,16 @@ import { RecordCursor } from './record-cursor.ts'
 export class IndexedBatch {
   /** The offset of each record, ascending. Compaction leaves gaps. */
   readonly offsets: number[] = []
-  readonly #original: Buffer
+  readonly #originalBatch: Buffer
   readonly #uncompressed: Buffer
   /** Where each record starts, and where the last one ends. */
-  readonly #bounds = [header.RECORDS_START]
+  readonly #recordBoundaries = [header.RECORDS_START]
 
   /** `select` computes a new CRC, so check the old one first. Throws MalformedRecords or InvalidRecordError. */
   constructor(batch: Buffer) {
     const count = header.readRecordCount(batch, 0)
     const baseOffset = header.readBaseOffset(batch, 0)
-    this.#original = batch
+    this.#originalBatch = batch
     this.#uncompressed = count === 0 ? batch : recompressBatch(batch, 'none', DECOMPRESSED_BYTES_MAX)
     const cursor = new RecordCursor(this.#uncompressed, header.RECORDS_START, this.#uncompressed.length)
     for (cursor.index = 0; cursor.index < count; cursor.index++) {
@@ -27,19 +27,19 @@ export class IndexedBatch {
       cursor.byte()
       cursor.varlong()
       this.offsets.push(baseOffset + cursor.varint())
-      this.#bounds.push(end)
+      this.#recordBoundaries.push(end)
       cursor.at = end
     }
   }
 
-  /** The memory that it holds besides the original batch. */
+  /** The memory that this object uses in addition to the original batch. */
   get extraBytes(): number {
-    return (this.#uncompressed === this.#original ? 0 : this.#uncompressed.length) + 16 * this.offsets.length
+    return (this.#uncompressed === this.#originalBatch ? 0 : this.#uncompressed.length) + 16 * this.offsets.length
   }
 
   /** The uncompressed size of one record. */
   sizeOf(position: number): number {
-    return (this.#bounds[position + 1] as number) - (this.#bounds[position] as number)
+    return (this.#recordBoundaries[position + 1] as number) - (this.#recordBoundaries[position] as number)
   }
 
   /**
@@ -47,11 +47,12 @@ export class IndexedBatch {
    * do not change. Only a whole batch stays compressed.
    */
   select(positions: readonly number[]): Buffer {
-    if (positions.length === this.offsets.length) return this.#original
+    if (positions.length === this.offsets.length) return this.#originalBatch
     const source = this.#uncompressed
     const batch = Buffer.allocUnsafe(positions.reduce((sum, at) => sum + this.sizeOf(at), header.HEADER_BYTES))
     let length = source.copy(batch, 0, 0, header.HEADER_BYTES)
-    for (const at of positions) length += source.copy(batch, length, this.#bounds[at], this.#bounds[at + 1])
+    for (const at of positions)
+      length += source.copy(batch, length, this.#recordBoundaries[at], this.#recordBoundaries[at + 1])
     batch.writeInt32BE(length - header.PREFIX_BYTES, header.LENGTH_AT)
     batch.writeInt32BE(positions.length, header.RECORD_COUNT_AT)
     header.recomputeCrc(batch, 0, length)

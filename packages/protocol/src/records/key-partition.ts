@@ -1,8 +1,8 @@
 // Chooses the partition of a key by its murmur2 hash, as the Java client does by default.
 const SEED = 0x9747b28c
-const M = 0x5bd1e995
+const MULTIPLIER = 0x5bd1e995
 
-/** 32-bit MurmurHash2 with Kafka's seed, as a signed number. Same keys, same partitions as the Java client. */
+/** 32-bit MurmurHash2 with Kafka's seed, as a signed number. Matches the Java client. */
 export function murmur2(bytes: Uint8Array): number {
   const length = bytes.length
   const blocksEnd = length & ~3
@@ -13,16 +13,16 @@ export function murmur2(bytes: Uint8Array): number {
       ((bytes[at + 1] as number) << 8) |
       ((bytes[at + 2] as number) << 16) |
       ((bytes[at + 3] as number) << 24)
-    word = Math.imul(word, M)
+    word = Math.imul(word, MULTIPLIER)
     word ^= word >>> 24
-    hash = Math.imul(hash, M) ^ Math.imul(word, M)
+    hash = Math.imul(hash, MULTIPLIER) ^ Math.imul(word, MULTIPLIER)
   }
-  const rest = length & 3
-  if (rest === 3) hash ^= (bytes[blocksEnd + 2] as number) << 16
-  if (rest >= 2) hash ^= (bytes[blocksEnd + 1] as number) << 8
-  if (rest >= 1) hash = Math.imul(hash ^ (bytes[blocksEnd] as number), M)
+  const tailBytes = length & 3
+  if (tailBytes === 3) hash ^= (bytes[blocksEnd + 2] as number) << 16
+  if (tailBytes >= 2) hash ^= (bytes[blocksEnd + 1] as number) << 8
+  if (tailBytes >= 1) hash = Math.imul(hash ^ (bytes[blocksEnd] as number), MULTIPLIER)
   hash ^= hash >>> 13
-  hash = Math.imul(hash, M)
+  hash = Math.imul(hash, MULTIPLIER)
   return hash ^ (hash >>> 15)
 }
 

@@ -11,7 +11,7 @@ export class MalformedRecords extends Error {
   }
 }
 
-const TWO_32 = 2 ** 32
+const TWO_POW_32 = 2 ** 32
 
 /**
  * Reads the varints of one batch's records without allocating. Padded encodings are accepted, as in Kafka; truncated
@@ -30,7 +30,7 @@ export class RecordCursor {
     this.end = end
   }
 
-  /** A zig-zag coded 32-bit integer. Throws MalformedRecords when it is truncated or longer than 32 bits. */
+  /** Reads a zigzag-encoded 32-bit integer. Throws MalformedRecords when it is truncated or longer than 32 bits. */
   varint(): number {
     // Small enough for V8 to inline, so the common one-byte case needs no call.
     const byte = this.at < this.end ? (this.bytes[this.at] as number) : 0x80
@@ -84,18 +84,18 @@ export class RecordCursor {
     throw new MalformedRecords(reason, this.index)
   }
 
-  /** A header takes two bytes at least, so a count beyond that is rejected before any is read. */
+  /** Rejects a header count that cannot fit in the rest of the record. Each header takes at least two bytes. */
   #checkHeaderCount(count: number, recordEnd: number): void {
     if (count < 0 || count * 2 > recordEnd - this.at) this.fail(`it cannot hold ${count} headers`)
   }
 
   #longVarint(): number {
     const { at, bytes } = this
-    const second = at + 1 < this.end ? (bytes[at + 1] as number) : 0x80
-    if (second < 0x80) {
+    const secondByte = at + 1 < this.end ? (bytes[at + 1] as number) : 0x80
+    if (secondByte < 0x80) {
       this.at = at + 2
-      const unsigned = ((bytes[at] as number) & 0x7f) | (second << 7)
-      return (unsigned >>> 1) ^ -(unsigned & 1)
+      const zigzag = ((bytes[at] as number) & 0x7f) | (secondByte << 7)
+      return (zigzag >>> 1) ^ -(zigzag & 1)
     }
     let unsigned = 0
     for (let shift = 0; shift < 35; shift += 7) {
@@ -118,8 +118,8 @@ export class RecordCursor {
       if (shift > 25) high |= shift < 32 ? bits >>> (32 - shift) : bits << (shift - 32)
       if (byte < 0x80) {
         const sign = -(low & 1)
-        const half = (low >>> 1) | (high << 31)
-        return ((high >>> 1) ^ sign) * TWO_32 + ((half ^ sign) >>> 0)
+        const shiftedLow = (low >>> 1) | (high << 31)
+        return ((high >>> 1) ^ sign) * TWO_POW_32 + ((shiftedLow ^ sign) >>> 0)
       }
     }
     return this.fail('a varlong has more than 64 bits')

@@ -11,7 +11,7 @@ export interface RecordHeader {
 
 export interface BatchRecord {
   readonly offset: number
-  /** Milliseconds since 1970; −1: none. */
+  /** Milliseconds since the Unix epoch, or −1 if the record has no timestamp. */
   readonly timestamp: number
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -19,7 +19,7 @@ export interface BatchRecord {
 }
 
 export interface ReadLimits {
-  /** Limit on the records of a compressed batch when decompressed. Default 1 GiB. */
+  /** The maximum decompressed size of a batch's records. Default: 1 GiB. */
   readonly decompressedBytesMax?: number
 }
 

@@ -5,91 +5,91 @@ export interface RecordInput {
   readonly key?: Uint8Array | null | undefined
   readonly value?: Uint8Array | null | undefined
   readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[] | undefined
-  /** Milliseconds since 1970; −1: none. */
+  /** Milliseconds since the Unix epoch, or −1 if the record has no timestamp. */
   readonly timestamp: number
 }
 
-const TWO_32 = 2 ** 32
-const FIRST_BYTES = 16 * 1024
+const TWO_POW_32 = 2 ** 32
+const INITIAL_BUFFER_BYTES = 16 * 1024
 
 export class RecordWriter {
-  #buffer = Buffer.allocUnsafe(FIRST_BYTES)
-  #at = 0
+  #buffer = Buffer.allocUnsafe(INITIAL_BUFFER_BYTES)
+  #position = 0
 
   get length(): number {
-    return this.#at
+    return this.#position
   }
 
-  /** A view, valid until the next record or reset. */
+  /** Returns a view of the encoded records, which is valid until the next call to `record` or `reset`. */
   bytes(): Buffer {
-    return this.#buffer.subarray(0, this.#at)
+    return this.#buffer.subarray(0, this.#position)
   }
 
   reset(): void {
-    this.#at = 0
+    this.#position = 0
   }
 
   record(record: RecordInput, timestampDelta: number, offsetDelta: number): void {
     const bodyBytes = recordBodyBytes(record, timestampDelta, offsetDelta)
     this.#reserve(bodyBytes + 5)
-    this.#varint(bodyBytes)
+    this.#writeVarint(bodyBytes)
     // Attributes: none are defined.
-    this.#buffer[this.#at++] = 0
-    this.#varlong(timestampDelta)
-    this.#varint(offsetDelta)
-    this.#nullable(record.key)
-    this.#nullable(record.value)
+    this.#buffer[this.#position++] = 0
+    this.#writeVarlong(timestampDelta)
+    this.#writeVarint(offsetDelta)
+    this.#writeNullableBytes(record.key)
+    this.#writeNullableBytes(record.value)
     const headers = record.headers ?? []
-    this.#varint(headers.length)
+    this.#writeVarint(headers.length)
     for (const { key, value } of headers) {
       const keyBytes = Buffer.byteLength(key)
-      this.#varint(keyBytes)
-      this.#at += this.#buffer.write(key, this.#at, keyBytes, 'utf8')
-      this.#nullable(value)
+      this.#writeVarint(keyBytes)
+      this.#position += this.#buffer.write(key, this.#position, keyBytes, 'utf8')
+      this.#writeNullableBytes(value)
     }
   }
 
-  #nullable(bytes: Uint8Array | null | undefined): void {
-    if (bytes === null || bytes === undefined) return this.#varint(-1)
-    this.#varint(bytes.length)
-    this.#buffer.set(bytes, this.#at)
-    this.#at += bytes.length
+  #writeNullableBytes(bytes: Uint8Array | null | undefined): void {
+    if (bytes === null || bytes === undefined) return this.#writeVarint(-1)
+    this.#writeVarint(bytes.length)
+    this.#buffer.set(bytes, this.#position)
+    this.#position += bytes.length
   }
 
-  #varint(value: number): void {
-    this.#unsigned(((value << 1) ^ (value >> 31)) >>> 0)
+  #writeVarint(value: number): void {
+    this.#writeUnsignedVarint(((value << 1) ^ (value >> 31)) >>> 0)
   }
 
-  #varlong(value: number): void {
-    // Twice the magnitude, minus one for negative numbers; beyond 32 bits in two halves, as it may need 54.
+  #writeVarlong(value: number): void {
+    // Zigzag-encode the value as two 32-bit halves, because the result may need 54 bits.
     const low = value | 0
-    const high = Math.floor(value / TWO_32)
+    const high = Math.floor(value / TWO_POW_32)
     const sign = high >> 31
     let zigZagLow = ((low << 1) ^ sign) >>> 0
     let zigZagHigh = (((high << 1) | (low >>> 31)) ^ sign) >>> 0
     while (zigZagHigh !== 0) {
-      this.#buffer[this.#at++] = (zigZagLow & 0x7f) | 0x80
+      this.#buffer[this.#position++] = (zigZagLow & 0x7f) | 0x80
       zigZagLow = ((zigZagLow >>> 7) | (zigZagHigh << 25)) >>> 0
       zigZagHigh >>>= 7
     }
-    this.#unsigned(zigZagLow)
+    this.#writeUnsignedVarint(zigZagLow)
   }
 
-  #unsigned(value: number): void {
-    let rest = value
-    while (rest >= 0x80) {
-      this.#buffer[this.#at++] = (rest & 0x7f) | 0x80
-      rest >>>= 7
+  #writeUnsignedVarint(value: number): void {
+    let remainingBits = value
+    while (remainingBits >= 0x80) {
+      this.#buffer[this.#position++] = (remainingBits & 0x7f) | 0x80
+      remainingBits >>>= 7
     }
-    this.#buffer[this.#at++] = rest
+    this.#buffer[this.#position++] = remainingBits
   }
 
   #reserve(count: number): void {
-    const needed = this.#at + count
-    if (needed <= this.#buffer.length) return
-    const grown = Buffer.allocUnsafe(Math.max(needed, this.#buffer.length * 2))
-    this.#buffer.copy(grown, 0, 0, this.#at)
-    this.#buffer = grown
+    const requiredBytes = this.#position + count
+    if (requiredBytes <= this.#buffer.length) return
+    const largerBuffer = Buffer.allocUnsafe(Math.max(requiredBytes, this.#buffer.length * 2))
+    this.#buffer.copy(largerBuffer, 0, 0, this.#position)
+    this.#buffer = largerBuffer
   }
 }
 

@@ -13,7 +13,7 @@ import { RecordCursor } from './record-cursor.ts'
 export interface BatchRules {
   /** `max.message.bytes`: the batch with its header, as sent. */
   readonly maxMessageBytes: number
-  /** Every record needs a key. */
+  /** Whether the topic is compacted, in which case every record needs a key. */
   readonly isCompacted: boolean
   /** `message.timestamp.type` of the topic. */
   readonly timestampType: header.TimestampType
@@ -23,7 +23,7 @@ export interface BatchRules {
   readonly timestampAfterMaxMs: number
   /** Version of the Produce request. */
   readonly apiVersion: number
-  /** False trusts the records and looks at the header only. */
+  /** If false, only the batch header is validated, not the records. */
   readonly checkRecords: boolean
   /** The result of `checkLargeBatch`. If it is set, the records are not validated again. */
   readonly checkedMaxTimestamp?: number
@@ -32,11 +32,11 @@ export interface BatchRules {
    * rebuilt.
    */
   readonly targetCodec: 'producer' | CodecName
-  /** Limit on the records when decompressed. */
+  /** The maximum decompressed size of the batch's records. */
   readonly decompressedBytesMax: number
 }
 
-/** A batch that may be appended. */
+/** The header fields of a batch that passed validation. */
 export interface BatchSummary {
   readonly sizeBytes: number
   readonly recordCount: number
@@ -94,10 +94,10 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
  */
 export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: Pause): Promise<number> {
   const codec = checkHeader(batch, 0, batch.length, rules)
-  const compressed = compressedRecords(batch, { start: 0, end: batch.length, codec })
-  const check = recordCheckOf(batch, 0, rules)
+  const recordBytes = compressedRecords(batch, { start: 0, end: batch.length, codec })
+  const check = createRecordCheck(batch, 0, rules)
   try {
-    await checkParts(check, decompressStream(codec, compressed, rules.decompressedBytesMax), pause)
+    await checkParts(check, decompressStream(codec, recordBytes, rules.decompressedBytesMax), pause)
   } catch (error) {
     throw asInvalidRecordError(error)
   }
@@ -118,7 +118,7 @@ function compressedRecords(
 
 /** Returns the real maximum timestamp of `records`, which belong to the header at `start`. */
 function checkRecords(buffer: Buffer, start: number, records: Buffer, rules: BatchRules): number {
-  const check = recordCheckOf(buffer, start, rules)
+  const check = createRecordCheck(buffer, start, rules)
   try {
     check.run(new RecordCursor(records, 0, records.length))
   } catch (error) {
@@ -128,7 +128,7 @@ function checkRecords(buffer: Buffer, start: number, records: Buffer, rules: Bat
   return check.maxTimestamp
 }
 
-function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): RecordCheck {
+function createRecordCheck(buffer: Buffer, start: number, rules: BatchRules): RecordCheck {
   const isAppendTime = rules.timestampType === 'LogAppendTime'
   return new RecordCheck({
     recordCount: header.readRecordCount(buffer, start),
@@ -142,8 +142,8 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
 /** As in Kafka, an invalid timestamp takes precedence over a missing key. */
 function invalidRecordsError(check: RecordCheck): InvalidRecordError {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
-  const first = check.errors[0]
-  const message = `${check.errorCount} record(s) rejected; record ${first?.index}: ${first?.message}`
+  const firstError = check.errors[0]
+  const message = `${check.errorCount} record(s) rejected; record ${firstError?.index}: ${firstError?.message}`
   return new InvalidRecordError(error, message, check.errors)
 }
 

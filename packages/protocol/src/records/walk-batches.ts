@@ -18,7 +18,7 @@ export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: numbe
   return at
 }
 
-/** Records in the whole batches of `buffer`, by their headers. */
+/** Sums the record counts in the headers of the complete batches in `buffer`. */
 export function countRecords(buffer: Buffer): number {
   let count = 0
   let at = 0
@@ -39,20 +39,20 @@ export class RecordCounter {
   /** Remaining bytes of the current batch after its header. */
   #bytesToSkip = 0
 
-  /** Records of the batches whose header ends in `piece`. */
-  add(piece: Buffer): number {
+  /** Returns the total record count of the batches whose header ends in `chunk`. */
+  add(chunk: Buffer): number {
     let count = 0
     let at = 0
-    while (at < piece.length) {
+    while (at < chunk.length) {
       if (this.#bytesToSkip > 0) {
-        const skipped = Math.min(this.#bytesToSkip, piece.length - at)
-        this.#bytesToSkip -= skipped
-        at += skipped
+        const skippedBytes = Math.min(this.#bytesToSkip, chunk.length - at)
+        this.#bytesToSkip -= skippedBytes
+        at += skippedBytes
         continue
       }
-      const copied = piece.copy(this.#header, this.#headerBytes, at)
-      this.#headerBytes += copied
-      at += copied
+      const copiedBytes = chunk.copy(this.#header, this.#headerBytes, at)
+      this.#headerBytes += copiedBytes
+      at += copiedBytes
       if (this.#headerBytes < HEADER_BYTES) break
       this.#headerBytes = 0
       this.#bytesToSkip = Math.max(0, readSizeInBytes(this.#header, 0) - HEADER_BYTES)

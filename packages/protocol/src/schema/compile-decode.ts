@@ -16,13 +16,13 @@ export interface WireFormat {
 
 /** Builds a structure's decoder for one version. All version checks happen here, and none while decoding. */
 export function compileStructDecode(fields: readonly FieldSpec[], format: WireFormat): Decode {
-  const present = fields.filter(field => includesVersion(field.versions, format.version))
-  const untagged = present.filter(field => field.tag === null)
+  const versionFields = fields.filter(field => includesVersion(field.versions, format.version))
+  const untaggedFields = versionFields.filter(field => field.tag === null)
   return structDecoder({
     template: structFallback(fields) as Members,
-    names: untagged.map(field => field.name),
-    decoders: untagged.map(field => compileField(field, format)),
-    decodeRest: format.flexible ? compileTagged(present, format) : () => {}
+    names: untaggedFields.map(field => field.name),
+    decoders: untaggedFields.map(field => compileField(field, format)),
+    decodeRest: format.flexible ? compileTagged(versionFields, format) : () => {}
   })
 }
 
@@ -31,7 +31,7 @@ function compileField(field: FieldSpec, format: WireFormat): Decode {
   return compileValue(field.type, includesVersion(field.nullable, format.version), format)
 }
 
-/** In front of a tagged nullable structure Kafka puts a varint, 0 for null, where an untagged one has an int8, −1. */
+/** Kafka prefixes a tagged nullable struct with a varint (0 for null), instead of the usual int8 (−1 for null). */
 function compileTaggedField(field: FieldSpec, format: WireFormat): Decode {
   if (field.type.kind !== 'struct' || !includesVersion(field.nullable, format.version))
     return compileField(field, format)
@@ -41,7 +41,7 @@ function compileTaggedField(field: FieldSpec, format: WireFormat): Decode {
 
 function compileValue(type: ValueType, nullable: boolean, format: WireFormat): Decode {
   if (type.kind === 'array') return compileArray(type.element, nullable, format)
-  if (type.kind !== 'struct') return (format.flexible ? COMPACT : CLASSIC)[type.kind](nullable)
+  if (type.kind !== 'struct') return (format.flexible ? COMPACT_DECODERS : CLASSIC_DECODERS)[type.kind](nullable)
   const decode = compileStructDecode(type.fields, format)
   return nullable ? reader => (reader.structPresent() ? decode(reader) : null) : decode
 }
@@ -70,16 +70,16 @@ function compileArray(element: ValueType, nullable: boolean, format: WireFormat)
 
 type TaggedDecode = (reader: WireReader, target: Members) => void
 
-function compileTagged(present: readonly FieldSpec[], format: WireFormat): TaggedDecode {
-  const known = new Map<number, { readonly name: string; readonly decode: Decode }>()
-  for (const field of present) {
-    if (field.tag !== null) known.set(field.tag, { name: field.name, decode: compileTaggedField(field, format) })
+function compileTagged(versionFields: readonly FieldSpec[], format: WireFormat): TaggedDecode {
+  const fieldsByTag = new Map<number, { readonly name: string; readonly decode: Decode }>()
+  for (const field of versionFields) {
+    if (field.tag !== null) fieldsByTag.set(field.tag, { name: field.name, decode: compileTaggedField(field, format) })
   }
-  if (known.size === 0) return reader => reader.skipTaggedFields()
+  if (fieldsByTag.size === 0) return reader => reader.skipTaggedFields()
   return (reader, target) => {
     const count = reader.taggedFieldCount()
     for (let index = 0; index < count; index++) {
-      const field = known.get(reader.tag())
+      const field = fieldsByTag.get(reader.tag())
       if (field === undefined) {
         reader.skip(reader.unsignedVarint())
         continue
@@ -95,9 +95,9 @@ function compileTagged(present: readonly FieldSpec[], format: WireFormat): Tagge
   }
 }
 
-type Primitives = { readonly [K in PrimitiveKind]: (nullable: boolean) => Decode }
+type PrimitiveDecoders = { readonly [K in PrimitiveKind]: (nullable: boolean) => Decode }
 
-const FIXED = {
+const FIXED_SIZE_DECODERS = {
   boolean: () => reader => reader.boolean(),
   int8: () => reader => reader.int8(),
   int16: () => reader => reader.int16(),
@@ -107,17 +107,17 @@ const FIXED = {
   int64: () => reader => reader.int64(),
   float64: () => reader => reader.float64(),
   uuid: () => reader => reader.uuid()
-} as const satisfies Partial<Primitives>
+} as const satisfies Partial<PrimitiveDecoders>
 
-const CLASSIC: Primitives = {
-  ...FIXED,
+const CLASSIC_DECODERS: PrimitiveDecoders = {
+  ...FIXED_SIZE_DECODERS,
   string: nullable => (nullable ? reader => reader.nullableString() : reader => reader.string()),
   bytes: nullable => (nullable ? reader => reader.nullableBytes() : reader => reader.bytes()),
   records: nullable => (nullable ? reader => reader.nullableRecords() : reader => reader.records())
 }
 
-const COMPACT: Primitives = {
-  ...FIXED,
+const COMPACT_DECODERS: PrimitiveDecoders = {
+  ...FIXED_SIZE_DECODERS,
   string: nullable => (nullable ? reader => reader.compactNullableString() : reader => reader.compactString()),
   bytes: nullable => (nullable ? reader => reader.compactNullableBytes() : reader => reader.compactBytes()),
   records: nullable => (nullable ? reader => reader.compactNullableRecords() : reader => reader.compactRecords())
@@ -152,8 +152,8 @@ export function minimumBytes(
     return Math.max(total, 1)
   }
   if (type.kind === 'array') return format.flexible ? 1 : 4
-  const fixed = FIXED_BYTES[type.kind]
-  if (fixed !== undefined) return fixed
+  const fixedBytes = FIXED_BYTES[type.kind]
+  if (fixedBytes !== undefined) return fixedBytes
   if (format.flexible) return 1
   return type.kind === 'string' ? 2 : 4
 }

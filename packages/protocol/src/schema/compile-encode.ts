@@ -10,12 +10,12 @@ export type Encode = (writer: WireWriter, value: unknown) => void
 /** An encoder that yields between steps, for time slicing. */
 export type EncodeSteps = (writer: WireWriter, value: unknown) => Generator<void, void>
 
-/** Tagged values are a few dozen bytes; they are written apart because their size goes in front of them. */
+/** The initial size of the scratch buffer in which a tagged value is encoded, because its size must precede it. */
 const TAGGED_SCRATCH_BYTES = 128
 
 /** Builds the encoder of a structure for one version. */
 export function compileStructEncode(fields: readonly FieldSpec[], format: WireFormat): Encode {
-  const { untagged, encodeRest } = partsOf(fields, format)
+  const { untagged, encodeRest } = splitFields(fields, format)
   return structEncoder({
     names: untagged.map(field => field.name),
     encoders: untagged.map(field => compileField(field, format)),
@@ -26,7 +26,7 @@ export function compileStructEncode(fields: readonly FieldSpec[], format: WireFo
 
 /** Like `compileStructEncode`, but yields after each element of the structure's arrays of structures. */
 export function compileEncodeSteps(fields: readonly FieldSpec[], format: WireFormat): EncodeSteps {
-  const { untagged, encodeRest } = partsOf(fields, format)
+  const { untagged, encodeRest } = splitFields(fields, format)
   const encoders = untagged.map(field => {
     const { name, type } = field
     const isList = type.kind === 'array' && type.element.kind === 'struct'
@@ -42,8 +42,8 @@ export function compileEncodeSteps(fields: readonly FieldSpec[], format: WireFor
         if (element === null || !Array.isArray(member)) encode(writer, member)
         else {
           writeCount(writer, member.length, format)
-          for (const each of member) {
-            element(writer, each)
+          for (const item of member) {
+            element(writer, item)
             yield
           }
         }
@@ -56,16 +56,16 @@ export function compileEncodeSteps(fields: readonly FieldSpec[], format: WireFor
 }
 
 /** Returns the untagged fields, and a function that rejects unsupported fields and writes the tagged ones. */
-function partsOf(fields: readonly FieldSpec[], format: WireFormat) {
-  const present = fields.filter(field => includesVersion(field.versions, format.version))
-  const unsupported = fields.filter(field => !field.ignorable && !present.includes(field))
-  const tagged = format.flexible ? compileTagged(present, format) : null
+function splitFields(fields: readonly FieldSpec[], format: WireFormat) {
+  const versionFields = fields.filter(field => includesVersion(field.versions, format.version))
+  const unsupportedFields = fields.filter(field => !field.ignorable && !versionFields.includes(field))
+  const encodeTaggedFields = format.flexible ? compileTagged(versionFields, format) : null
   const encodeRest = (writer: WireWriter, members: Members | null): void => {
-    if (members === null) return tagged === null ? undefined : writer.unsignedVarint(0)
-    for (const field of unsupported) rejectUnlessFallback(field, members[field.name], format)
-    if (tagged !== null) tagged(writer, members)
+    if (members === null) return encodeTaggedFields === null ? undefined : writer.unsignedVarint(0)
+    for (const field of unsupportedFields) rejectUnlessFallback(field, members[field.name], format)
+    if (encodeTaggedFields !== null) encodeTaggedFields(writer, members)
   }
-  return { untagged: present.filter(field => field.tag === null), encodeRest }
+  return { untagged: versionFields.filter(field => field.tag === null), encodeRest }
 }
 
 function writeCount(writer: WireWriter, count: number, { flexible }: WireFormat): void {
@@ -86,7 +86,7 @@ function compileField(field: FieldSpec, format: WireFormat): Encode {
   return (writer, value) => encode(writer, value === undefined ? fallback : value)
 }
 
-/** In front of a tagged nullable structure Kafka puts a varint, 0 for null, where an untagged one has an int8, −1. */
+/** Kafka prefixes a tagged nullable struct with a varint (0 for null), instead of the usual int8 (−1 for null). */
 function compileTaggedField(field: FieldSpec, format: WireFormat): Encode {
   const encode = compileField(field, format)
   if (field.type.kind !== 'struct' || !includesVersion(field.nullable, format.version)) return encode
@@ -104,7 +104,7 @@ function compileValue(type: ValueType, nullable: boolean, format: WireFormat): E
 
 function compileNullable(type: ValueType, nullable: boolean, format: WireFormat): Encode {
   if (type.kind === 'array') return compileArray(type.element, format)
-  if (type.kind !== 'struct') return (format.flexible ? COMPACT : CLASSIC)[type.kind]
+  if (type.kind !== 'struct') return (format.flexible ? COMPACT_ENCODERS : CLASSIC_ENCODERS)[type.kind]
   const encode = compileStructEncode(type.fields, format)
   if (!nullable) return encode
   return (writer, value) => {
@@ -130,18 +130,18 @@ function compileArray(element: ValueType, format: WireFormat): Encode {
 
 type TaggedEncode = (writer: WireWriter, members: Members) => void
 
-function compileTagged(present: readonly FieldSpec[], format: WireFormat): TaggedEncode {
-  const tagged = present
+function compileTagged(versionFields: readonly FieldSpec[], format: WireFormat): TaggedEncode {
+  const taggedFields = versionFields
     .filter(field => field.tag !== null)
     .sort((a, b) => (a.tag as number) - (b.tag as number))
-    .map(field => ({ field, tag: field.tag as number, encode: compileSized(field, format) }))
-  if (tagged.length === 0) return writer => writer.unsignedVarint(0)
+    .map(field => ({ field, tag: field.tag as number, encode: compileSizePrefixed(field, format) }))
+  if (taggedFields.length === 0) return writer => writer.unsignedVarint(0)
   return (writer, members) => {
     let count = 0
-    for (const { field } of tagged) if (!isFallback(field, members[field.name])) count++
+    for (const { field } of taggedFields) if (!isFallback(field, members[field.name])) count++
     writer.unsignedVarint(count)
     if (count === 0) return
-    for (const { field, tag, encode } of tagged) {
+    for (const { field, tag, encode } of taggedFields) {
       const value = members[field.name]
       if (isFallback(field, value)) continue
       try {
@@ -154,10 +154,10 @@ function compileTagged(present: readonly FieldSpec[], format: WireFormat): Tagge
   }
 }
 
-/** A tagged value with its size in front. */
-function compileSized(field: FieldSpec, format: WireFormat): Encode {
+/** Builds an encoder that writes a tagged value with a size prefix. */
+function compileSizePrefixed(field: FieldSpec, format: WireFormat): Encode {
   const encode = compileTaggedField(field, format)
-  if (field.type.kind in FIXED) {
+  if (field.type.kind in FIXED_SIZE_ENCODERS) {
     const sizeBytes = minimumBytes(field.type, format)
     return (writer, value) => {
       writer.unsignedVarint(sizeBytes)
@@ -172,9 +172,9 @@ function compileSized(field: FieldSpec, format: WireFormat): Encode {
   }
 }
 
-type Primitives = { readonly [K in PrimitiveKind]: Encode }
+type PrimitiveEncoders = { readonly [K in PrimitiveKind]: Encode }
 
-const FIXED = {
+const FIXED_SIZE_ENCODERS = {
   boolean: (writer, value) => writer.boolean(value as boolean),
   int8: (writer, value) => writer.int8(value as number),
   int16: (writer, value) => writer.int16(value as number),
@@ -184,17 +184,17 @@ const FIXED = {
   int64: (writer, value) => writer.int64(value as number),
   float64: (writer, value) => writer.float64(value as number),
   uuid: (writer, value) => writer.uuid(value as string)
-} as const satisfies Partial<Primitives>
+} as const satisfies Partial<PrimitiveEncoders>
 
-const CLASSIC: Primitives = {
-  ...FIXED,
+const CLASSIC_ENCODERS: PrimitiveEncoders = {
+  ...FIXED_SIZE_ENCODERS,
   string: (writer, value) => writer.nullableString(value as string | null),
   bytes: (writer, value) => writer.nullableBytes(value as Buffer | null),
   records: (writer, value) => writer.records(value as RecordBytes | null)
 }
 
-const COMPACT: Primitives = {
-  ...FIXED,
+const COMPACT_ENCODERS: PrimitiveEncoders = {
+  ...FIXED_SIZE_ENCODERS,
   string: (writer, value) => writer.compactNullableString(value as string | null),
   bytes: (writer, value) => writer.compactNullableBytes(value as Buffer | null),
   records: (writer, value) => writer.compactRecords(value as RecordBytes | null)

@@ -34,13 +34,13 @@ export interface FieldSpec {
   readonly type: ValueType
   /** Versions that have the field. */
   readonly versions: VersionRange
-  /** Versions in which it may be null. */
+  /** Versions in which the field may be null. */
   readonly nullable: VersionRange
-  /** Not null: the field lives in the tagged section of its structure in every version that has it. */
+  /** The tag number, or null for an untagged field. A field is tagged in all of its versions or in none. */
   readonly tag: number | null
   /** The default value, for versions without the field and for omitted input. It is shared, and therefore frozen. */
   readonly fallback: unknown
-  /** Dropped silently when the version lacks it; otherwise writing anything but the fallback is an error. */
+  /** If true, versions without the field drop its value. If false, they throw for any value but the fallback. */
   readonly ignorable: boolean
   /** int64 only: a value beyond ±(2^53 − 1) decodes to the nearest end of that range; otherwise it is rejected. */
   readonly clamped: boolean
@@ -50,7 +50,7 @@ export interface FieldSpec {
 declare const FIELD: unique symbol
 declare const INPUT: unique symbol
 
-/** A row that also carries its types: what decoding yields, what encoding takes, and whether it may be left out. */
+/** A field definition with its decoded type, its encoder input type, and whether it is optional. */
 export interface Field<Name extends string, Out, In, Optional extends boolean> extends FieldSpec {
   readonly name: Name
   readonly [FIELD]?: { readonly out: Out; readonly in: In; readonly optional: Optional }

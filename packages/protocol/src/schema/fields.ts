@@ -26,7 +26,7 @@ type Optional<O> = O extends
   ? true
   : false
 
-type Value<Name extends string, T, In, O> = Field<Name, Nullable<T, O>, Nullable<In, O>, Optional<O>>
+type FieldOf<Name extends string, T, In, O> = Field<Name, Nullable<T, O>, Nullable<In, O>, Optional<O>>
 
 type Primitives = {
   boolean: boolean
@@ -42,12 +42,12 @@ type Primitives = {
   bytes: Buffer
 }
 
-type Constructor<T> = <const Name extends string, const O extends FieldOptions<T> = FieldOptions<never>>(
+type FieldFactory<T> = <const Name extends string, const O extends FieldOptions<T> = FieldOptions<never>>(
   name: Name,
   options?: O
-) => Value<Name, T, T, O>
+) => FieldOf<Name, T, T, O>
 
-function primitive<K extends keyof Primitives>(kind: K): Constructor<Primitives[K]> {
+function primitive<K extends keyof Primitives>(kind: K): FieldFactory<Primitives[K]> {
   return (name, options) => field(name, { kind }, options ?? {}) as never
 }
 
@@ -57,13 +57,13 @@ export const int16 = primitive('int16')
 export const uint16 = primitive('uint16')
 export const int32 = primitive('int32')
 export const uint32 = primitive('uint32')
-/** A number within ±(2^53 − 1). */
+/** Declares an int64 field, represented as a number within ±(2^53 − 1). */
 export const int64 = primitive('int64')
 export const float64 = primitive('float64')
 export const string = primitive('string')
-/** 22 characters of base64url; all zero (`ZERO_UUID`) means none. */
+/** Declares a UUID field, represented as 22 base64url characters. `ZERO_UUID` means no UUID. */
 export const uuid = primitive('uuid')
-/** Decodes to a copy. */
+/** Declares a bytes field. Decoding copies the bytes out of the frame. */
 export const bytes = primitive('bytes')
 
 /**
@@ -73,7 +73,7 @@ export const bytes = primitive('bytes')
 export function records<const Name extends string, const O extends FieldOptions<never> = FieldOptions<never>>(
   name: Name,
   options?: O
-): Value<Name, Buffer, RecordBytes, O> {
+): FieldOf<Name, Buffer, RecordBytes, O> {
   return field(name, { kind: 'records' }, options ?? {}) as never
 }
 
@@ -82,7 +82,7 @@ export function struct<
   const Name extends string,
   const F extends readonly AnyField[],
   const O extends FieldOptions<never> = FieldOptions<never>
->(name: Name, members: F, options?: O): Value<Name, OutputOf<F>, InputOf<F>, O> {
+>(name: Name, members: F, options?: O): FieldOf<Name, OutputOf<F>, InputOf<F>, O> {
   return field(name, { kind: 'struct', fields: members }, options ?? {}) as never
 }
 
@@ -97,7 +97,7 @@ export function array<
   const Name extends string,
   const E extends keyof Primitives | readonly AnyField[],
   const O extends FieldOptions<never> = FieldOptions<never>
->(name: Name, element: E, options?: O): Value<Name, readonly Element<E>['out'][], readonly Element<E>['in'][], O> {
+>(name: Name, element: E, options?: O): FieldOf<Name, readonly Element<E>['out'][], readonly Element<E>['in'][], O> {
   const type: ValueType = typeof element === 'string' ? { kind: element } : { kind: 'struct', fields: element }
   return field(name, { kind: 'array', element: type }, options ?? {}) as never
 }
@@ -113,14 +113,14 @@ function field(name: string, type: ValueType, options: FieldOptions<unknown>): A
   if (options.fallback === null && !includesVersion(nullable, versions.min)) {
     throw new TypeError(`field ${name}: fallback null, but version ${versions.min} does not allow null`)
   }
-  const fallback = options.fallback === undefined ? zeroOf(type) : options.fallback
+  const fallback = options.fallback === undefined ? zeroValueOf(type) : options.fallback
   const { tag = null, ignorable = false, clamped = false } = options
   return { name, type, versions, nullable, tag, fallback, ignorable, clamped }
 }
 
 const NO_ELEMENTS: readonly never[] = Object.freeze([])
 
-const ZEROS: { readonly [K in PrimitiveKind]: unknown } = {
+const ZERO_VALUES: { readonly [K in PrimitiveKind]: unknown } = {
   boolean: false,
   int8: 0,
   int16: 0,
@@ -135,9 +135,9 @@ const ZEROS: { readonly [K in PrimitiveKind]: unknown } = {
   records: null
 }
 
-function zeroOf(type: ValueType): unknown {
+function zeroValueOf(type: ValueType): unknown {
   if (type.kind === 'array') return NO_ELEMENTS
-  return type.kind === 'struct' ? structFallback(type.fields) : ZEROS[type.kind]
+  return type.kind === 'struct' ? structFallback(type.fields) : ZERO_VALUES[type.kind]
 }
 
 /** The structure with every field at its fallback. */

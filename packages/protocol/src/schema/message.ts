@@ -45,7 +45,10 @@ export interface MessageTable<F extends readonly AnyField[]> extends MessageCode
 /** The decoded type of a message table. */
 export type Message<Table> = Table extends MessageCodec<infer T> ? T : never
 
-/** Makes a codec of a table. Nothing is compiled before the first use of a version, so that start-up stays short. */
+/**
+ * Creates a codec from a message definition. Nothing is compiled before the first use of a version, so that start-up
+ * stays short.
+ */
 export function message<const F extends readonly AnyField[]>(definition: MessageDefinition<F>): MessageTable<F> {
   const { name, fields } = definition
   const versions = parseVersions(definition.versions)
@@ -103,7 +106,7 @@ export function responseTo<const F extends readonly AnyField[]>(
   return message({ ...definition, name: definition.name.replace(/Request$/, 'Response'), fields })
 }
 
-/** One API: its number, its name and the two messages. */
+/** A Kafka API: its key, its name, and its request and response codecs. */
 export interface ApiSchema<Req, Res> {
   readonly key: number
   readonly name: string
@@ -129,6 +132,6 @@ export function api<Req, Res>(
   if (accepted.min !== response.versions.min || accepted.max !== response.versions.max) {
     throw new TypeError(`${name}: request and response cover different versions`)
   }
-  const common = { key, name, versions: advertised ?? accepted, accepted, request, response }
-  return namesUntil === undefined ? common : { ...common, namesUntil }
+  const schema = { key, name, versions: advertised ?? accepted, accepted, request, response }
+  return namesUntil === undefined ? schema : { ...schema, namesUntil }
 }

@@ -21,7 +21,7 @@ export interface StructEncoding {
   /** The untagged members of this version, in wire order, and their encoders. */
   readonly names: readonly string[]
   readonly encoders: readonly ((writer: WireWriter, value: unknown) => void)[]
-  /** The other members. `encodeRest` may get null if none of them is set. */
+  /** The members that are tagged or absent in this version. `encodeRest` may get null if none of them is set. */
   readonly restNames: readonly string[]
   readonly encodeRest: (writer: WireWriter, members: Readonly<Members> | null) => void
 }
@@ -32,7 +32,7 @@ export function structDecoder(decoding: StructDecoding): (reader: WireReader) =>
     const index = names.lastIndexOf(name)
     // In an object literal, only a computed `__proto__` key defines a property.
     const key = name === '__proto__' ? '["__proto__"]' : JSON.stringify(name)
-    return `${key}: ${index < 0 ? access('template', name) : `value${index}`}`
+    return `${key}: ${index < 0 ? propertyAccess('template', name) : `value${index}`}`
   })
   const source = `
     const [${names.map((_, index) => `decode${index}`).join()}] = decoders
@@ -47,32 +47,32 @@ export function structDecoder(decoding: StructDecoding): (reader: WireReader) =>
       decodeRest(reader, target)
       return target
     }`
-  return generate(source, { template, names, decoders, decodeRest, withFieldPath }) ?? loopDecoder(decoding)
+  return generateFunction(source, { template, names, decoders, decodeRest, withFieldPath }) ?? loopDecoder(decoding)
 }
 
 export function structEncoder(encoding: StructEncoding): (writer: WireWriter, value: unknown) => void {
   const { names, encoders, restNames, encodeRest } = encoding
-  const hasRest = restNames.map(name => `${access('members', name)} !== undefined`).join(' || ') || 'false'
+  const hasRest = restNames.map(name => `${propertyAccess('members', name)} !== undefined`).join(' || ') || 'false'
   const source = `
     const [${names.map((_, index) => `encode${index}`).join()}] = encoders
     return (writer, members) => {
       let index = 0
       try {
-        ${names.map((name, index) => `encode${index}(writer, ${access('members', name)}); index++`).join('\n')}
+        ${names.map((name, index) => `encode${index}(writer, ${propertyAccess('members', name)}); index++`).join('\n')}
       } catch (error) {
         throw withFieldPath(error, names[index])
       }
       encodeRest(writer, ${hasRest} ? members : null)
     }`
-  return generate(source, { names, encoders, encodeRest, withFieldPath }) ?? loopEncoder(encoding)
+  return generateFunction(source, { names, encoders, encodeRest, withFieldPath }) ?? loopEncoder(encoding)
 }
 
-function access(object: string, name: string): string {
+function propertyAccess(object: string, name: string): string {
   return `${object}[${JSON.stringify(name)}]`
 }
 
 /** Null if Node runs with `--disallow-code-generation-from-strings`. */
-function generate<T>(source: string, scope: Readonly<Members>): T | null {
+function generateFunction<T>(source: string, scope: Readonly<Members>): T | null {
   try {
     // oxlint-disable-next-line typescript/no-implied-eval -- the source is built from the message tables
     return new Function(...Object.keys(scope), source)(...Object.values(scope)) as T

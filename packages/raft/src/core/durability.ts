@@ -18,7 +18,7 @@ export interface Write {
   readonly entries: readonly Entry[]
 }
 
-interface Pending {
+interface PendingWrite {
   readonly sequence: number
   readonly votes: number
   lastIndex: number
@@ -28,11 +28,11 @@ export class Durability {
   /** The last index up to which the durable log matches the in-memory log. */
   durableIndex: number
   #writtenIndex: number
-  #restart: SnapshotInfo | null = null
+  #restartSnapshot: SnapshotInfo | null = null
   /** Counts the changes of term or vote that were made, submitted for writing, and made durable. */
   #votes = { made: 0, written: 0, durable: 0 }
   #sequence = 0
-  #pending: Pending[] = []
+  #pending: PendingWrite[] = []
 
   constructor(lastIndex: number) {
     this.durableIndex = lastIndex
@@ -56,7 +56,7 @@ export class Durability {
   }
 
   restartAt(snapshot: SnapshotInfo): void {
-    this.#restart = snapshot
+    this.#restartSnapshot = snapshot
     this.#writtenIndex = snapshot.index
     this.durableIndex = snapshot.index
     for (const write of this.#pending) write.lastIndex = Math.min(write.lastIndex, snapshot.index)
@@ -65,11 +65,11 @@ export class Durability {
   /** Returns the next write, or null if there is nothing to write. */
   take(log: RaftLog, vote: VoteState): Write | null {
     const isVoteNew = this.#votes.written < this.#votes.made
-    if (!isVoteNew && this.#restart === null && this.#writtenIndex === log.lastIndex) return null
+    if (!isVoteNew && this.#restartSnapshot === null && this.#writtenIndex === log.lastIndex) return null
     const entries = log.slice(this.#writtenIndex + 1, log.lastIndex + 1)
-    const write = { sequence: ++this.#sequence, vote: isVoteNew ? vote : null, restart: this.#restart, entries }
+    const write = { sequence: ++this.#sequence, vote: isVoteNew ? vote : null, restart: this.#restartSnapshot, entries }
     this.#votes.written = this.#votes.made
-    this.#restart = null
+    this.#restartSnapshot = null
     this.#writtenIndex = log.lastIndex
     this.#pending.push({ sequence: write.sequence, votes: this.#votes.made, lastIndex: log.lastIndex })
     return write
@@ -79,7 +79,7 @@ export class Durability {
   persisted(sequence: number): void {
     assert(sequence <= this.#sequence, 'only what was handed out can be durable')
     while (this.#pending[0] !== undefined && this.#pending[0].sequence <= sequence) {
-      const { lastIndex, votes } = this.#pending.shift() as Pending
+      const { lastIndex, votes } = this.#pending.shift() as PendingWrite
       this.durableIndex = Math.max(this.durableIndex, lastIndex)
       this.#votes.durable = votes
     }

@@ -18,10 +18,10 @@ export class Election {
   role: 'follower' | 'pre-candidate' | 'candidate' = 'follower'
   #elapsedTicks = 0
   #timeoutTicks = 0
-  #granted = new Set<NodeId>()
-  #rejected = new Set<NodeId>()
+  #grantedVotes = new Set<NodeId>()
+  #rejectedVotes = new Set<NodeId>()
   /** The voters that were sent a second pre-vote request in this round. */
-  #retried = new Set<NodeId>()
+  #retriedVoters = new Set<NodeId>()
   #isTransfer = false
 
   constructor(state: State, prng: Prng) {
@@ -66,9 +66,9 @@ export class Election {
 
   /** Sends pre-vote requests. Returns true if this node's own vote is already a majority. */
   beginPreVote(): boolean {
-    this.#begin('pre-candidate')
+    this.#beginCampaign('pre-candidate')
     this.#state.leader = null
-    this.#granted.add(this.#state.id)
+    this.#grantedVotes.add(this.#state.id)
     for (const id of this.#otherVoters()) this.#requestPreVote(id)
     return this.#isWon
   }
@@ -76,7 +76,7 @@ export class Election {
   /** Increments the term and requests votes. The node's own vote counts only once durable: see `ownVoteDurable`. */
   beginVote(isTransfer: boolean): void {
     this.#state.advanceTerm(this.#state.term + 1)
-    this.#begin('candidate')
+    this.#beginCampaign('candidate')
     this.#state.leader = null
     this.#state.voteFor(this.#state.id)
     this.#isTransfer = isTransfer
@@ -86,7 +86,7 @@ export class Election {
   /** Counts the candidate's own vote. Returns true if that wins the election. */
   ownVoteDurable(): boolean {
     if (this.role !== 'candidate') return false
-    this.#granted.add(this.#state.id)
+    this.#grantedVotes.add(this.#state.id)
     return this.#isWon
   }
 
@@ -104,8 +104,8 @@ export class Election {
     // Two simultaneous candidates would split the vote, so the one without priority withdraws.
     if (isGranted && this.role === 'pre-candidate') this.resetToFollower()
     // The sender may have rejected this node's first request while it still had a leader, so request again.
-    if (hasPriority && !this.#retried.has(from)) {
-      this.#retried.add(from)
+    if (hasPriority && !this.#retriedVoters.has(from)) {
+      this.#retriedVoters.add(from)
       this.#requestPreVote(from)
     }
     const isSenderBehind = !isUpToDate(body.last, this.#state.log.last)
@@ -141,18 +141,18 @@ export class Election {
     return this.role === 'candidate' && this.#countVote(from, body.isGranted)
   }
 
-  #begin(role: 'pre-candidate' | 'candidate'): void {
+  #beginCampaign(role: 'pre-candidate' | 'candidate'): void {
     this.resetToFollower()
     this.role = role
-    this.#granted = new Set()
-    this.#rejected = new Set()
-    this.#retried = new Set()
+    this.#grantedVotes = new Set()
+    this.#rejectedVotes = new Set()
+    this.#retriedVoters = new Set()
   }
 
   #countVote(from: NodeId, isGranted: boolean): boolean {
-    const set = isGranted ? this.#granted : this.#rejected
-    set.add(from)
-    if (this.#votersIn(this.#rejected) >= majorityOf(this.#voterIds.length)) this.resetToFollower()
+    const votes = isGranted ? this.#grantedVotes : this.#rejectedVotes
+    votes.add(from)
+    if (this.#countVoters(this.#rejectedVotes) >= majorityOf(this.#voterIds.length)) this.resetToFollower()
     return isGranted && this.#isWon
   }
 
@@ -161,10 +161,10 @@ export class Election {
   }
 
   get #isWon(): boolean {
-    return this.#votersIn(this.#granted) >= majorityOf(this.#voterIds.length)
+    return this.#countVoters(this.#grantedVotes) >= majorityOf(this.#voterIds.length)
   }
 
-  #votersIn(ids: ReadonlySet<NodeId>): number {
+  #countVoters(ids: ReadonlySet<NodeId>): number {
     return this.#voterIds.filter(id => ids.has(id)).length
   }
 
@@ -183,8 +183,8 @@ export class Election {
 
   /** Whether this node has priority over pre-candidate `other`, whose log ends at `last`. Both nodes agree on this. */
   #hasPriorityOver(other: NodeId, last: Position): boolean {
-    const own = this.#state.log.last
-    if (own.term !== last.term || own.index !== last.index) return isUpToDate(own, last)
+    const lastLocal = this.#state.log.last
+    if (lastLocal.term !== last.term || lastLocal.index !== last.index) return isUpToDate(lastLocal, last)
     return this.#state.id < other
   }
 }

@@ -171,10 +171,10 @@ export class Leader {
   /** Sends TimeoutNow to the voter with the highest match index, before a removed leader steps down. */
   startSuccessorElection(): void {
     const { voters } = this.#state.log.membership
-    const best = voters
+    const successor = voters
       .map(({ id }) => this.#followers.get(id))
       .sort((a, b) => (b?.matchIndex ?? 0) - (a?.matchIndex ?? 0))[0]
-    if (best !== undefined) this.#state.send(best.id, { kind: 'timeout-now' })
+    if (successor !== undefined) this.#state.send(successor.id, { kind: 'timeout-now' })
   }
 
   #maybeSendTimeoutNow(follower: Progress): void {
@@ -215,11 +215,11 @@ export class Leader {
     follower.sent(nextIndex + entries.length, bytes, commitIndex)
   }
 
-  /** The largest value that a majority of the voters has reached; `own` counts if this node is one of them. */
-  #quorumValue(own: number, valueOf: (follower: Progress) => number): number {
+  /** The largest value that a majority of voters has reached. `leaderValue` counts only if this node is a voter. */
+  #quorumValue(leaderValue: number, valueOf: (follower: Progress) => number): number {
     const values = this.#state.log.membership.voters.map(({ id }) => {
       const follower = this.#followers.get(id)
-      return follower === undefined ? own : valueOf(follower)
+      return follower === undefined ? leaderValue : valueOf(follower)
     })
     return quorumValue(values)
   }
@@ -244,39 +244,39 @@ export interface ReadState {
 
 /** Batches reads: one heartbeat round confirms all reads queued before it began. Later reads share the next round. */
 class PendingReads {
-  #waiting: number[] = []
-  #inFlight: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
+  #queuedReadIds: number[] = []
+  #inFlightRound: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
 
   get count(): number {
-    return this.#waiting.length + (this.#inFlight?.ids.length ?? 0)
+    return this.#queuedReadIds.length + (this.#inFlightRound?.ids.length ?? 0)
   }
 
   get needsRound(): boolean {
-    return this.#inFlight === null && this.#waiting.length > 0
+    return this.#inFlightRound === null && this.#queuedReadIds.length > 0
   }
 
   add(id: number): void {
-    this.#waiting.push(id)
+    this.#queuedReadIds.push(id)
   }
 
   /** Starts a round. `index` is the commit index before the round's first heartbeat is sent. */
   begin(round: number, index: number): void {
-    this.#inFlight = { ids: this.#waiting, round, index }
-    this.#waiting = []
+    this.#inFlightRound = { ids: this.#queuedReadIds, round, index }
+    this.#queuedReadIds = []
   }
 
   /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
   confirmed(round: number): ReadState[] {
-    if (this.#inFlight === null || this.#inFlight.round > round) return []
-    const { ids, index } = this.#inFlight
-    this.#inFlight = null
+    if (this.#inFlightRound === null || this.#inFlightRound.round > round) return []
+    const { ids, index } = this.#inFlightRound
+    this.#inFlightRound = null
     return ids.map(id => ({ id, index }))
   }
 
   rejectAll(): ReadState[] {
-    const ids = [...(this.#inFlight?.ids ?? []), ...this.#waiting]
-    this.#inFlight = null
-    this.#waiting = []
+    const ids = [...(this.#inFlightRound?.ids ?? []), ...this.#queuedReadIds]
+    this.#inFlightRound = null
+    this.#queuedReadIds = []
     return ids.map(id => ({ id, index: null }))
   }
 }

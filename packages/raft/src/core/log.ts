@@ -92,18 +92,18 @@ export class RaftLog {
     this.#members.truncateFrom(index)
   }
 
-  /** Entries of [fromIndex, untilIndex), as many as fit into `bytesMax`, at least one when there is one. */
+  /** Returns the entries in [fromIndex, untilIndex) that fit in `bytesMax`. The first entry may exceed the limit. */
   slice(fromIndex: number, untilIndex: number, bytesMax = Number.POSITIVE_INFINITY): Entry[] {
-    const found: Entry[] = []
+    const entries: Entry[] = []
     let bytes = 0
     for (let index = fromIndex; index < untilIndex; index++) {
       const entry = this.#entryAt(index)
       if (entry === undefined) break
       bytes += entryBytes(entry)
-      if (found.length > 0 && bytes > bytesMax) break
-      found.push(entry)
+      if (entries.length > 0 && bytes > bytesMax) break
+      entries.push(entry)
     }
-    return found
+    return entries
   }
 
   /** Discards the entries up to and including `index`. */

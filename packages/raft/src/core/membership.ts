@@ -35,26 +35,28 @@ export function applyChange(membership: Membership, change: MembershipChange): M
       return isMember(membership, change.member.id) ? null : { voters, learners: [...learners, change.member] }
     case 'move': {
       const { member } = change
-      const isSame = [...voters, ...learners].find(({ id }) => id === member.id)?.address === member.address
-      if (isSame || !isMember(membership, member.id)) return null
-      const moved = (each: Member): Member => (each.id === member.id ? member : each)
-      return { voters: voters.map(moved), learners: learners.map(moved) }
+      const isSameAddress = [...voters, ...learners].find(({ id }) => id === member.id)?.address === member.address
+      if (isSameAddress || !isMember(membership, member.id)) return null
+      const withNewAddress = (node: Member): Member => (node.id === member.id ? member : node)
+      return { voters: voters.map(withNewAddress), learners: learners.map(withNewAddress) }
     }
     case 'promote': {
       const learner = learners.find(({ id }) => id === change.id)
       if (learner === undefined) return null
-      return { voters: [...voters, learner], learners: learners.filter(each => each !== learner) }
+      return { voters: [...voters, learner], learners: learners.filter(node => node !== learner) }
     }
     case 'demote': {
       const voter = voters.find(({ id }) => id === change.id)
       if (voter === undefined || voters.length === 1) return null
-      return { voters: voters.filter(each => each !== voter), learners: [...learners, voter] }
+      return { voters: voters.filter(node => node !== voter), learners: [...learners, voter] }
     }
     case 'remove': {
       if (!isMember(membership, change.id)) return null
-      const rest = voters.filter(({ id }) => id !== change.id)
+      const otherVoters = voters.filter(({ id }) => id !== change.id)
       // A cluster without voters could never commit again.
-      return rest.length === 0 ? null : { voters: rest, learners: learners.filter(({ id }) => id !== change.id) }
+      return otherVoters.length === 0
+        ? null
+        : { voters: otherVoters, learners: learners.filter(({ id }) => id !== change.id) }
     }
   }
 }
@@ -64,10 +66,10 @@ export function applyChange(membership: Membership, change: MembershipChange): M
  * membership applies again.
  */
 export class MembershipHistory {
-  #steps: { readonly index: number; readonly membership: Membership }[]
+  #memberships: { readonly index: number; readonly membership: Membership }[]
 
   constructor(index: number, membership: Membership) {
-    this.#steps = [{ index, membership }]
+    this.#memberships = [{ index, membership }]
   }
 
   get current(): Membership {
@@ -80,26 +82,28 @@ export class MembershipHistory {
   }
 
   get #last(): { readonly index: number; readonly membership: Membership } {
-    return this.#steps.at(-1) as { index: number; membership: Membership }
+    return this.#memberships.at(-1) as { index: number; membership: Membership }
   }
 
   appended(entry: Entry): void {
-    if (entry.kind === 'membership') this.#steps.push({ index: entry.index, membership: entry.membership })
+    if (entry.kind === 'membership') this.#memberships.push({ index: entry.index, membership: entry.membership })
   }
 
   truncateFrom(index: number): void {
-    while (this.#steps.length > 1 && this.#last.index >= index) this.#steps.pop()
+    while (this.#memberships.length > 1 && this.#last.index >= index) this.#memberships.pop()
   }
 
   /** The membership in force at `index`, for a snapshot there. */
   at(index: number): Membership {
-    return (this.#steps.findLast(step => step.index <= index) ?? this.#steps[0])?.membership ?? EMPTY_MEMBERSHIP
+    return (
+      (this.#memberships.findLast(step => step.index <= index) ?? this.#memberships[0])?.membership ?? EMPTY_MEMBERSHIP
+    )
   }
 
   /** Discards the memberships that were superseded at or before `index`. */
   compactTo(index: number): void {
-    const keepFrom = this.#steps.findLastIndex(step => step.index <= index)
-    if (keepFrom > 0) this.#steps = this.#steps.slice(keepFrom)
+    const keepFrom = this.#memberships.findLastIndex(step => step.index <= index)
+    if (keepFrom > 0) this.#memberships = this.#memberships.slice(keepFrom)
   }
 }
 
@@ -109,6 +113,6 @@ export function majorityOf(voterCount: number): number {
 
 /** The largest value that a majority has reached; −1 without voters. */
 export function quorumValue(values: readonly number[]): number {
-  const descending = values.toSorted((a, b) => b - a)
-  return descending[majorityOf(values.length) - 1] ?? -1
+  const sortedValues = values.toSorted((a, b) => b - a)
+  return sortedValues[majorityOf(values.length) - 1] ?? -1
 }

@@ -3,7 +3,7 @@ import { assert } from '@streambus/base'
 import type { NodeId } from './entry.ts'
 import type { RaftLimits } from './options.ts'
 
-interface Inflight {
+interface InflightAppend {
   readonly lastIndex: number
   readonly bytes: number
 }
@@ -37,7 +37,7 @@ export class Progress {
   /** The latest heartbeat round that the follower acknowledged. */
   ackedRound = 0
   #isProbeInFlight = false
-  #inflight: Inflight[] = []
+  #inflight: InflightAppend[] = []
   #inflightBytes = 0
 
   constructor(id: NodeId, limits: RaftLimits, start: { readonly nextIndex: number; readonly tick: number }) {
@@ -74,7 +74,7 @@ export class Progress {
     if (hasAdvanced) this.matchIndex = index
     this.nextIndex = Math.max(this.nextIndex, index + 1)
     while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
-      this.#inflightBytes -= (this.#inflight.shift() as Inflight).bytes
+      this.#inflightBytes -= (this.#inflight.shift() as InflightAppend).bytes
     }
     return hasAdvanced
   }
@@ -85,28 +85,28 @@ export class Progress {
     // The current probe has the previous index `nextIndex - 1`. Any other rejection is stale.
     if (this.state === 'probing' && previousIndex !== this.nextIndex - 1) return
     this.nextIndex = Math.max(Math.min(previousIndex, commonIndex + 1), this.matchIndex + 1)
-    this.#enter('probing')
+    this.#transitionTo('probing')
   }
 
   /** Resets the match index of a follower that has lost acknowledged entries. */
   resetMatchIndex(commonIndex: number): void {
     this.matchIndex = 0
     this.nextIndex = commonIndex + 1
-    this.#enter('probing')
+    this.#transitionTo('probing')
   }
 
   replicate(): void {
-    if (this.state !== 'replicating') this.#enter('replicating')
+    if (this.state !== 'replicating') this.#transitionTo('replicating')
   }
 
   /** Restarts probing after the match index, because requests in flight may have been lost. */
   probe(): void {
     this.nextIndex = this.matchIndex + 1
-    this.#enter('probing')
+    this.#transitionTo('probing')
   }
 
   needSnapshot(): void {
-    this.#enter('snapshot')
+    this.#transitionTo('snapshot')
   }
 
   /** Allows another probe, because the last probe or its response may have been lost. */
@@ -114,7 +114,7 @@ export class Progress {
     this.#isProbeInFlight = false
   }
 
-  #enter(state: Progress['state']): void {
+  #transitionTo(state: Progress['state']): void {
     this.state = state
     this.#isProbeInFlight = false
     this.#inflight = []

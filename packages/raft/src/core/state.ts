@@ -24,7 +24,7 @@ export class State {
   recoverTo: Position | null
   #vote: VoteState
   #outbox: Message[] = []
-  #withheld: Message[] = []
+  #withheldMessages: Message[] = []
 
   constructor(options: Pick<State, 'id' | 'limits' | 'vote' | 'snapshot' | 'log' | 'recoverTo'>) {
     this.id = options.id
@@ -77,12 +77,13 @@ export class State {
   /** Queues a message. It is withheld until the current term and vote are durable. */
   send(to: NodeId, body: Body): void {
     const message = { from: this.id, to, term: this.term, body }
-    if (this.durability.isVoteDurable && this.#withheld.length === 0) this.#outbox.push(message)
-    else this.#withheld.push(message)
+    if (this.durability.isVoteDurable && this.#withheldMessages.length === 0) this.#outbox.push(message)
+    else this.#withheldMessages.push(message)
   }
 
   takeMessages(): Message[] {
-    if (this.#withheld.length > 0 && this.durability.isVoteDurable) this.#outbox.push(...this.#withheld.splice(0))
+    if (this.#withheldMessages.length > 0 && this.durability.isVoteDurable)
+      this.#outbox.push(...this.#withheldMessages.splice(0))
     return this.#outbox.splice(0)
   }
 }

@@ -51,8 +51,8 @@ export interface DriverOptions<Result> {
 export class Driver<Result> {
   readonly raft: Raft
   readonly #options: DriverOptions<Result>
-  readonly #fetch: SnapshotFetch
-  readonly #pending = new PendingRequests<Result>()
+  readonly #snapshotFetch: SnapshotFetch
+  readonly #pendingRequests = new PendingRequests<Result>()
   #isScheduled = false
   #isStopped = false
   #isSaving = false
@@ -69,10 +69,10 @@ export class Driver<Result> {
     this.#options = options
     this.raft = new Raft(options)
     this.#wasRecovering = this.raft.isRecovering
-    this.#fetch = new SnapshotFetch({
+    this.#snapshotFetch = new SnapshotFetch({
       storage: options.storage,
       send: (to, body) => options.send({ from: options.id, to, body }),
-      installed: (snapshot, pieces) => this.#installed(snapshot, pieces)
+      installed: (snapshot, pieces) => this.#onSnapshotInstalled(snapshot, pieces)
     })
     this.work()
   }
@@ -80,7 +80,7 @@ export class Driver<Result> {
   /** Stops sending messages and applying entries, and fails all pending requests. */
   stop(): void {
     this.#isStopped = true
-    this.#pending.failAll()
+    this.#pendingRequests.failAll()
   }
 
   tick(): void {
@@ -91,7 +91,7 @@ export class Driver<Result> {
   receive(message: NodeMessage): void {
     if (!isTransfer(message)) this.raft.step(message)
     else if (message.body.kind === 'snapshot-request') this.#sendPiece(message.from, message.body)
-    else this.#fetch.pieceReceived(message.body)
+    else this.#snapshotFetch.pieceReceived(message.body)
     this.work()
   }
 
@@ -99,16 +99,16 @@ export class Driver<Result> {
     const hasSpace = this.raft.role !== 'leader' || (this.#options.storage.reserve?.(command.length) ?? true)
     const position = hasSpace ? this.raft.propose(command) : 'no-room'
     if (typeof position === 'string') return done({ isDone: false, why: position })
-    this.#pending.addProposal(position, done)
+    this.#pendingRequests.addProposal(position, done)
     this.work()
   }
 
   /** `done` is called when everything that was committed before this call has been applied here. */
   read(done: (outcome: Outcome<null>) => void): void {
-    const id = this.#pending.nextReadId()
+    const id = this.#pendingRequests.nextReadId()
     const rejection = this.raft.read(id)
     if (rejection !== null) return done({ isDone: false, why: rejection })
-    this.#pending.addRead(id, done)
+    this.#pendingRequests.addRead(id, done)
     this.work()
   }
 
@@ -128,7 +128,7 @@ export class Driver<Result> {
     this.#isScheduled = true
     const run = (): void => {
       try {
-        for (let ready = this.#next(); ready !== null; ready = this.#next()) this.#execute(ready)
+        for (let ready = this.#nextReady(); ready !== null; ready = this.#nextReady()) this.#execute(ready)
       } finally {
         this.#isScheduled = false
       }
@@ -137,7 +137,7 @@ export class Driver<Result> {
     else this.#options.defer(run)
   }
 
-  #next(): Ready | null {
+  #nextReady(): Ready | null {
     if (this.#isStopped) return null
     const ready = this.raft.takeReady()
     if (ready !== null) return ready
@@ -150,17 +150,17 @@ export class Driver<Result> {
   #execute({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
     const { storage } = this.#options
     // Writes are issued in Ready order, and reported only after their fsync. The core relies on both.
-    if (write !== null) storage.write(write, () => this.#persisted(write.sequence))
+    if (write !== null) storage.write(write, () => this.#onPersisted(write.sequence))
     for (const message of messages) this.#options.send(message)
     this.#notifyChanges()
     for (const entry of committed) this.#apply(entry)
-    for (const read of reads) this.#pending.handleReadState(read)
-    if (committed.length + reads.length > 0) this.#pending.applied(this.raft.appliedIndex)
-    if (wantedSnapshot !== null) this.#fetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
+    for (const read of reads) this.#pendingRequests.handleReadState(read)
+    if (committed.length + reads.length > 0) this.#pendingRequests.applied(this.raft.appliedIndex)
+    if (wantedSnapshot !== null) this.#snapshotFetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
     if (committed.length > 0) this.#snapshotIfDue()
   }
 
-  #persisted(sequence: number): void {
+  #onPersisted(sequence: number): void {
     if (this.#isStopped) return
     this.raft.persisted(sequence)
     this.work()
@@ -183,14 +183,14 @@ export class Driver<Result> {
   }
 
   #handleStepDown(): void {
-    this.#pending.failProposals()
+    this.#pendingRequests.failProposals()
     if (this.#isLeading) this.#options.onDeposed?.()
     this.#isLeading = false
   }
 
   #apply(entry: Entry): void {
     const result = entry.kind === 'command' ? this.#options.machine.apply(entry.command, entry) : null
-    this.#pending.entryApplied(entry, result as Result)
+    this.#pendingRequests.entryApplied(entry, result as Result)
     if (entry.kind === 'leader' && entry.term === this.raft.term && this.raft.role === 'leader') {
       this.#isLeading = true
       this.#options.onLeading?.(entry.term)
@@ -200,8 +200,8 @@ export class Driver<Result> {
   #snapshotIfDue(): void {
     const { snapshotAfterBytes, storage } = this.#options
     const isRequired = storage.lacksSnapshot === true && this.#bytesAtFailure === 0
-    const isLong = this.raft.bytesSinceSnapshot - this.#bytesAtFailure > snapshotAfterBytes
-    if (!this.#isSaving && (isRequired || isLong)) this.takeSnapshot()
+    const exceedsThreshold = this.raft.bytesSinceSnapshot - this.#bytesAtFailure > snapshotAfterBytes
+    if (!this.#isSaving && (isRequired || exceedsThreshold)) this.takeSnapshot()
   }
 
   /** Takes a snapshot, unless one is in progress or nothing was applied since the last one. */
@@ -222,20 +222,20 @@ export class Driver<Result> {
     })
   }
 
-  #installed(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void {
+  #onSnapshotInstalled(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void {
     if (this.#isStopped) return
     if (this.raft.snapshotInstalled(snapshot)) {
       this.#options.machine.restore(pieces)
-      this.#pending.failProposals()
+      this.#pendingRequests.failProposals()
     }
     this.work()
   }
 
   #sendPiece(to: NodeId, { snapshot, piece }: SnapshotRequest): void {
-    this.#options.storage.readPiece(snapshot, piece, found => {
+    this.#options.storage.readPiece(snapshot, piece, storedPiece => {
       // If the snapshot no longer exists, the next heartbeat offers the current one.
-      if (found === null || this.#isStopped) return
-      const body = { kind: 'snapshot-piece', snapshot, piece, ...found } as const
+      if (storedPiece === null || this.#isStopped) return
+      const body = { kind: 'snapshot-piece', snapshot, piece, ...storedPiece } as const
       this.#options.send({ from: this.#options.id, to, body })
       this.#options.onPieceSent?.(to, body)
     })
@@ -243,7 +243,7 @@ export class Driver<Result> {
 }
 
 const RETRY_MS_MAX = 50
-/** Rejections that end soon while this node is leader. `not-caught-up` is not one: catching up can take any time. */
+/** Rejections that clear quickly on a leader. Excludes `not-caught-up`, because a learner may lag indefinitely. */
 const TRANSIENT_REJECTIONS: ReadonlySet<Rejection> = new Set(['change-pending', 'not-ready', 'busy'])
 
 /**

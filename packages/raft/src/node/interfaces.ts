@@ -61,8 +61,8 @@ export interface RaftStorage {
    * method, a full disk is fatal.
    */
   reserve?(commandBytes: number): boolean
-  /** Writes arrive in order; `durable` is called when an fsync that began after this one has ended. */
-  write(write: Write, durable: () => void): void
+  /** Performs writes in call order. Calls `onDurable` after an fsync that covers this write. */
+  write(write: Write, onDurable: () => void): void
   /** Records that a leader has resent the lost entries, so that this node may also vote after a restart. */
   recovered(): void
   /** True if some state exists in only one snapshot. The driver then takes another, however short the log is. */
@@ -72,7 +72,7 @@ export interface RaftStorage {
   /** Entries up to `index` are no longer needed. */
   dropPrefix(index: number): void
   /** Reads one piece of a snapshot. `done` receives null if the piece no longer exists or is unreadable. */
-  readPiece(snapshot: Position, piece: number, done: (found: FoundPiece | null) => void): void
+  readPiece(snapshot: Position, piece: number, done: (storedPiece: FoundPiece | null) => void): void
   /** The number of consecutive pieces of this snapshot that were already received. */
   receivedCount(snapshot: Position): number
   /** Stores a received piece. Any other partly received snapshot may be discarded. */

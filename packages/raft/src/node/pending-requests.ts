@@ -11,25 +11,25 @@ export type Outcome<Result> =
   | { readonly isDone: true; readonly result: Result }
   | { readonly isDone: false; readonly why: Rejection | 'unknown' }
 
-type Done<Result> = (outcome: Outcome<Result>) => void
+type OutcomeCallback<Result> = (outcome: Outcome<Result>) => void
 
 export class PendingRequests<Result> {
   /** Pending proposals by log index. */
-  readonly #proposals = new Map<number, { readonly term: number; readonly done: Done<Result> }>()
-  readonly #unconfirmedReads = new Map<number, Done<null>>()
+  readonly #proposals = new Map<number, { readonly term: number; readonly done: OutcomeCallback<Result> }>()
+  readonly #unconfirmedReads = new Map<number, OutcomeCallback<null>>()
   /** Confirmed reads that wait for entries to be applied; their indexes never decrease. */
-  #confirmed: { readonly index: number; readonly done: Done<null> }[] = []
+  #confirmedReads: { readonly index: number; readonly done: OutcomeCallback<null> }[] = []
   #readCount = 0
 
   nextReadId(): number {
     return this.#readCount++
   }
 
-  addProposal({ index, term }: Position, done: Done<Result>): void {
+  addProposal({ index, term }: Position, done: OutcomeCallback<Result>): void {
     this.#proposals.set(index, { term, done })
   }
 
-  addRead(id: number, done: Done<null>): void {
+  addRead(id: number, done: OutcomeCallback<null>): void {
     this.#unconfirmedReads.set(id, done)
   }
 
@@ -45,12 +45,12 @@ export class PendingRequests<Result> {
     if (done === undefined) return
     this.#unconfirmedReads.delete(id)
     if (index === null) done({ isDone: false, why: 'not-leader' })
-    else this.#confirmed.push({ index, done })
+    else this.#confirmedReads.push({ index, done })
   }
 
   applied(index: number): void {
-    const count = this.#confirmed.findIndex(read => read.index > index)
-    for (const { done } of this.#confirmed.splice(0, count < 0 ? this.#confirmed.length : count)) {
+    const count = this.#confirmedReads.findIndex(read => read.index > index)
+    for (const { done } of this.#confirmedReads.splice(0, count < 0 ? this.#confirmedReads.length : count)) {
       done({ isDone: true, result: null })
     }
   }
@@ -63,9 +63,9 @@ export class PendingRequests<Result> {
 
   failAll(): void {
     this.failProposals()
-    const reads = [...this.#unconfirmedReads.values(), ...this.#confirmed.map(({ done }) => done)]
+    const reads = [...this.#unconfirmedReads.values(), ...this.#confirmedReads.map(({ done }) => done)]
     this.#unconfirmedReads.clear()
-    this.#confirmed = []
+    this.#confirmedReads = []
     for (const done of reads) done({ isDone: false, why: 'unknown' })
   }
 }

@@ -2,7 +2,7 @@
 import { isSamePosition, type NodeId, type SnapshotInfo } from '../core/entry.ts'
 import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.ts'
 
-interface Fetch {
+interface FetchState {
   readonly snapshot: SnapshotInfo
   from: NodeId
   /** The number of the requested piece. A response with any other piece is a duplicate. */
@@ -21,7 +21,7 @@ export interface SnapshotFetchOptions {
 
 export class SnapshotFetch {
   readonly #options: SnapshotFetchOptions
-  #fetch: Fetch | null = null
+  #fetch: FetchState | null = null
 
   constructor(options: SnapshotFetchOptions) {
     this.#options = options
@@ -62,7 +62,7 @@ export class SnapshotFetch {
     })
   }
 
-  #requestPiece({ from, snapshot, requestedPiece }: Fetch): void {
+  #requestPiece({ from, snapshot, requestedPiece }: FetchState): void {
     const { index, term } = snapshot
     this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: requestedPiece })
   }

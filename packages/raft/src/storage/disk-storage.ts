@@ -34,7 +34,7 @@ export interface DiskStorageOptions {
   readonly onDamage?: (what: string) => void
   /** The files are from a backup, which has no durable mark. The caller must not run a node on them. */
   readonly isBackup?: boolean
-  /** The probe for the entry log. */
+  /** Receives the entry log's events, for metrics and logging. */
   readonly probe?: LogProbe
   readonly snapshotProbe?: SnapshotProbe
 }
@@ -69,7 +69,7 @@ export class DiskStorage implements RaftStorage {
   readonly #voteFile: VoteFile
   readonly #log: EntryLog
   readonly #snapshots: SnapshotStore
-  readonly #copy: LogCopy
+  readonly #logCopy: LogCopy
   #vote: StoredVote
   /** Whether the term is stored only in the log, which suffices for a single voter: see `#persistVote`. */
   #isTermInLog: boolean
@@ -77,9 +77,9 @@ export class DiskStorage implements RaftStorage {
   /** Writes that wait for free disk space. */
   readonly #queuedWrites: { readonly write: Write; readonly durable: () => void }[] = []
   /** Index of the older of the two snapshots; 0 until there are two. */
-  #oldestIndex = 0
+  #oldestSnapshotIndex = 0
   /** Serializes snapshot operations, so that a snapshot is completed only after all its pieces are written. */
-  #queue: Promise<unknown> = Promise.resolve()
+  #snapshotQueue: Promise<unknown> = Promise.resolve()
 
   private constructor(
     options: DiskStorageOptions,
@@ -90,7 +90,7 @@ export class DiskStorage implements RaftStorage {
     this.#vote = parts.vote
     this.#log = parts.log
     this.#snapshots = parts.snapshots
-    this.#copy = parts.copy
+    this.#logCopy = parts.copy
     this.#isTermInLog = parts.vote.isAlone
   }
 
@@ -111,22 +111,22 @@ export class DiskStorage implements RaftStorage {
     const vote = found === null || found instanceof VoteUnreadable ? blankVote : found
     const hasRunBefore = found === vote || isSnapshotCorrupt
     const input = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotCorrupt, hasRunBefore, copy }
-    const opened = new LogRecovery(options, input).open()
+    const openedLog = new LogRecovery(options, input).open()
     try {
       const isEmpty = found === null && latest === null && !isSnapshotCorrupt
-      const isNew = isEmpty && opened.entries.every(({ term }) => term === BOOTSTRAP_TERM)
-      const initial = isNew ? bootstrapLog(options, opened) : { ...opened, term: 0 }
-      const recovered = recoveredVote(vote, initial)
+      const isNew = isEmpty && openedLog.entries.every(({ term }) => term === BOOTSTRAP_TERM)
+      const initialState = isNew ? bootstrapLog(options, openedLog) : { ...openedLog, term: 0 }
+      const recovered = recoveredVote(vote, initialState)
       saveRecoveredVote(voteFile, { found, recovered, isNew })
       if (found instanceof VoteUnreadable) options.onDamage?.(`${directory}/vote was corrupt and has been rewritten`)
-      if (recovered.isAlone) copy.mirror(initial.entries)
+      if (recovered.isAlone) copy.mirror(initialState.entries)
       else copy.remove()
-      const storage = new DiskStorage(options, { voteFile, vote: recovered, log: opened.log, snapshots, copy })
-      storage.#oldestIndex = await snapshots.oldestIndex()
-      const stored = { ...initial, vote: { term: recovered.term, vote: recovered.vote } }
+      const storage = new DiskStorage(options, { voteFile, vote: recovered, log: openedLog.log, snapshots, copy })
+      storage.#oldestSnapshotIndex = await snapshots.oldestIndex()
+      const stored = { ...initialState, vote: { term: recovered.term, vote: recovered.vote } }
       return { storage, identity: { cluster: vote.cluster, id: vote.id }, stored, pieces: latest?.pieces ?? [] }
     } catch (error) {
-      opened.log.closeUnclean()
+      openedLog.log.closeUnclean()
       throw error
     }
   }
@@ -144,7 +144,7 @@ export class DiskStorage implements RaftStorage {
     }
     this.#log.restartAfter(snapshot)
     this.#saveVote({ ...this.#vote, isAlone: isSoleVoter(this.#vote.id, membership) })
-    if (this.#vote.isAlone) this.#copy.begin([])
+    if (this.#vote.isAlone) this.#logCopy.begin([])
     return { vote, snapshot, entries: [], recoverTo: null }
   }
 
@@ -156,8 +156,8 @@ export class DiskStorage implements RaftStorage {
   async close(): Promise<void> {
     this.#saveTermForDowngrade()
     this.#log.close()
-    this.#copy.close()
-    await this.#queue
+    this.#logCopy.close()
+    await this.#snapshotQueue
     await this.#snapshots.close()
   }
 
@@ -175,14 +175,14 @@ export class DiskStorage implements RaftStorage {
   closeUnclean(): void {
     this.#hasFailed = true
     this.#log.closeUnclean()
-    this.#copy.close()
+    this.#logCopy.close()
   }
 
   reserve(commandBytes: number): boolean {
     return !this.#hasFailed && this.#queuedWrites.length === 0 && this.#log.reserve(commandBytes)
   }
 
-  /** A write has found the disk full, and waits for its retry. */
+  /** Whether a write failed on a full disk and is waiting to be retried. */
   get isOutOfSpace(): boolean {
     return this.#queuedWrites.length > 0
   }
@@ -198,24 +198,22 @@ export class DiskStorage implements RaftStorage {
 
   /** Whether a single voter's trimmed entries exist only in its one snapshot. */
   get lacksSnapshot(): boolean {
-    return this.#vote.isAlone && this.#oldestIndex === 0 && this.#log.firstIndex > FIRST_POSITION.index
+    return this.#vote.isAlone && this.#oldestSnapshotIndex === 0 && this.#log.firstIndex > FIRST_POSITION.index
   }
 
   saveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void {
     this.#enqueue(() => this.#trySaveSnapshot(info, pieces), done)
   }
 
-  /**
-   * Keeps the entries after the second-latest snapshot, or all without one, so that a corrupt snapshot loses no data.
-   */
+  /** Trims the log only up to the second-latest snapshot, if any, so that a corrupt latest snapshot loses no data. */
   dropPrefix(index: number): void {
     this.#runOrFail(() => {
-      this.#log.dropPrefix(Math.min(index, this.#oldestIndex))
-      if (this.#vote.isAlone) this.#copy.dropPrefix(index)
+      this.#log.dropPrefix(Math.min(index, this.#oldestSnapshotIndex))
+      if (this.#vote.isAlone) this.#logCopy.dropPrefix(index)
     })
   }
 
-  readPiece(snapshot: Position, piece: number, done: (found: FoundPiece | null) => void): void {
+  readPiece(snapshot: Position, piece: number, done: (storedPiece: FoundPiece | null) => void): void {
     this.#enqueue(() => this.#snapshots.readPiece(snapshot, piece), done)
   }
 
@@ -250,20 +248,20 @@ export class DiskStorage implements RaftStorage {
     })
   }
 
-  #writeNow({ vote, restart, entries }: Write, durable: () => void): void {
+  #writeNow({ vote, restart, entries }: Write, onDurable: () => void): void {
     // Persist the term first: after a crash, the log must not have entries of a term above the stored one.
     this.#persistVote(vote, restart, entries)
     if (restart !== null) this.#log.restartAfter(restart)
-    this.#log.append(entries, durable)
+    this.#log.append(entries, onDurable)
   }
 
   async #trySaveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
     const { clock, snapshotProbe } = this.#options
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     try {
       const bytes = await this.#snapshots.save(info, pieces)
-      this.#oldestIndex = await this.#snapshots.oldestIndex()
-      if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - beganMs)
+      this.#oldestSnapshotIndex = await this.#snapshots.oldestIndex()
+      if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - startMs)
       return bytes !== null
     } catch (error) {
       if (!isOutOfResources(error)) throw error
@@ -277,16 +275,18 @@ export class DiskStorage implements RaftStorage {
    * vote requests, and its term is that of its last entry. The file is written before a second voter is added.
    */
   #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
-    const current = this.#vote
+    const currentVote = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
     // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
     const isStillSoleVoter =
-      membership === undefined ? current.isAlone : current.recoverTo === null && isSoleVoter(current.id, membership)
-    const next = { ...current, ...vote, isAlone: isStillSoleVoter }
-    this.#isTermInLog &&= isStillSoleVoter && next.vote === current.id
-    if (this.#isTermInLog) this.#vote = next
-    else if (vote !== null || isStillSoleVoter !== current.isAlone) this.#saveVote(next)
-    if (!isStillSoleVoter) this.#copy.remove()
+      membership === undefined
+        ? currentVote.isAlone
+        : currentVote.recoverTo === null && isSoleVoter(currentVote.id, membership)
+    const nextVote = { ...currentVote, ...vote, isAlone: isStillSoleVoter }
+    this.#isTermInLog &&= isStillSoleVoter && nextVote.vote === currentVote.id
+    if (this.#isTermInLog) this.#vote = nextVote
+    else if (vote !== null || isStillSoleVoter !== currentVote.isAlone) this.#saveVote(nextVote)
+    if (!isStillSoleVoter) this.#logCopy.remove()
   }
 
   /**
@@ -309,7 +309,7 @@ export class DiskStorage implements RaftStorage {
   }
 
   #enqueue<T>(run: () => Promise<T>, done: (value: T) => void): void {
-    this.#queue = this.#queue.then(run).then(done, error => this.#options.onFatal(error as Error))
+    this.#snapshotQueue = this.#snapshotQueue.then(run).then(done, error => this.#options.onFatal(error as Error))
   }
 
   /** @deprecated Use `bootstrap`. */
@@ -328,10 +328,10 @@ interface InitialState extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recover
  * leader's no-op entry. Until then, a restart repeats the bootstrap.
  */
 function bootstrapLog({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): InitialState {
-  const before = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
-  if (founding === undefined) return { snapshot: before, entries: [], recoverTo, term: 0 }
+  const emptySnapshot = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
+  if (founding === undefined) return { snapshot: emptySnapshot, entries: [], recoverTo, term: 0 }
   const { commands, at } = founding()
-  const snapshot = { ...before, index: at.index - 1 }
+  const snapshot = { ...emptySnapshot, index: at.index - 1 }
   const membership = { voters: [{ id: identity.id, address: '' }], learners: [] }
   const entries: Entry[] = [
     { kind: 'membership', membership, index: at.index, term: BOOTSTRAP_TERM },
@@ -362,14 +362,15 @@ function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: Vote
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)
   if (isLost && !recovered.isAlone) throw isUnreadable ? found : voteFile.unreadable()
-  const isChanged = found === null || isUnreadable ? isUnreadable || !recovered.isAlone : differs(found, recovered)
+  const isChanged =
+    found === null || isUnreadable ? isUnreadable || !recovered.isAlone : hasVoteChanged(found, recovered)
   if (isChanged) voteFile.write(recovered)
 }
 
-function differs(found: StoredVote, recovered: StoredVote): boolean {
+function hasVoteChanged(oldVote: StoredVote, newVote: StoredVote): boolean {
   // Earlier releases take the term from the log only for a single voter.
-  const isTermBehind = !recovered.isAlone && found.term < recovered.term
-  return found.recoverTo !== recovered.recoverTo || found.isAlone !== recovered.isAlone || isTermBehind
+  const isTermBehind = !newVote.isAlone && oldVote.term < newVote.term
+  return oldVote.recoverTo !== newVote.recoverTo || oldVote.isAlone !== newVote.isAlone || isTermBehind
 }
 
 function isOutOfResources(error: unknown): error is Error {

@@ -1,11 +1,11 @@
 // Records the durable end of the log, so that corruption is not mistaken for a torn write after a power loss.
 import { type Clock, crc32c, type Disk, type DiskError, type DiskFile, type Timer } from '@streambus/base'
 
-const SLOTS = 2
+const SLOT_COUNT = 2
 /** Each slot has its own sector, so a torn write corrupts only one. */
 const SLOT_BYTES = 512
 const VALUE_BYTES = 8
-/** One fsync covers all writes of this period, and no commit waits for it. */
+/** The delay before the background fsync, which covers all writes since the last fsync. Commits do not wait for it. */
 const SYNC_DELAY_MS = 1_000
 
 /**
@@ -25,14 +25,14 @@ export class DurableMark {
 
   constructor(disk: Disk, path: string) {
     this.#file = disk.open(path, { create: true })
-    const offset = Math.max(...Array.from({ length: SLOTS }, (_, slot) => this.#read(slot)))
+    const offset = Math.max(...Array.from({ length: SLOT_COUNT }, (_, slot) => this.#read(slot)))
     this.offset = Math.max(0, offset)
     this.isBlank = offset < 0
   }
 
   /** Records that all entries below `offset` are durable. */
   write(offset: number): void {
-    this.#slot = (this.#slot + 1) % SLOTS
+    this.#slot = (this.#slot + 1) % SLOT_COUNT
     this.#writeSlot(this.#slot, offset)
   }
 
@@ -48,7 +48,7 @@ export class DurableMark {
 
   /** Sets both slots, so it can also lower the mark before a truncation. Durable when it returns. */
   reset(offset: number): void {
-    for (let slot = 0; slot < SLOTS; slot++) this.#writeSlot(slot, offset)
+    for (let slot = 0; slot < SLOT_COUNT; slot++) this.#writeSlot(slot, offset)
     this.#file.syncNow()
   }
 

@@ -1,4 +1,4 @@
-// Entries as record batches, one each: the base offset is the index, leader epoch and base sequence are the term.
+// Stores each Raft entry as a record batch: base offset is the index; leader epoch and base sequence are the term.
 import type { Clock } from '@streambus/base'
 import {
   computeCrc,
@@ -18,8 +18,8 @@ import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Membership, Position } from '../core/entry.ts'
 
 /** The record keys of no-op and membership entries. A command has a null key. */
-const LEADER = Buffer.from('leader')
-const MEMBERSHIP = Buffer.from('membership')
+const NO_OP_KEY = Buffer.from('leader')
+const MEMBERSHIP_KEY = Buffer.from('membership')
 
 interface EntryRecord {
   readonly key: Uint8Array | null
@@ -65,26 +65,26 @@ export class EntryBatches {
 
   /** Decodes a batch. Throws if it does not hold a known kind of entry. */
   entryOf(bytes: Buffer, { at, sizeBytes, index, term }: BatchPosition): Entry {
-    let found: Entry | null = null
+    let entry: Entry | null = null
     forEachRecord(bytes.subarray(at, at + sizeBytes), {}, ({ key, value }) => {
-      found = this.#fromRecord({ key, value }, { index, term })
+      entry = this.#fromRecord({ key, value }, { index, term })
     })
-    if (found === null) throw new Error(`entry ${index} has no record`)
-    return found
+    if (entry === null) throw new Error(`entry ${index} has no record`)
+    return entry
   }
 
   #toRecord(entry: Entry): EntryRecord {
     if (entry.kind === 'command') return { key: null, value: entry.command }
-    if (entry.kind === 'leader') return { key: LEADER, value: null }
-    return { key: MEMBERSHIP, value: Buffer.from(this.#packr.pack(entry.membership)) }
+    if (entry.kind === 'leader') return { key: NO_OP_KEY, value: null }
+    return { key: MEMBERSHIP_KEY, value: Buffer.from(this.#packr.pack(entry.membership)) }
   }
 
   /** Throws if the record is not a known kind of entry. */
   #fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
     // Copy the command, because the record is a view of a reused buffer.
     if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
-    if (LEADER.equals(key)) return { kind: 'leader', index, term }
-    if (!MEMBERSHIP.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
+    if (NO_OP_KEY.equals(key)) return { kind: 'leader', index, term }
+    if (!MEMBERSHIP_KEY.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
     const membership = this.#unpackr.unpack(Buffer.from(value ?? [])) as Membership
     return { kind: 'membership', membership, index, term }
   }

@@ -45,10 +45,10 @@ interface SyncWaiter {
 
 export class EntryLog {
   readonly #options: EntryLogOptions
-  readonly #mark: DurableMark
+  readonly #durableMark: DurableMark
   readonly #log: Log
   readonly #batches: EntryBatches
-  #waiting: SyncWaiter[] = []
+  #syncWaiters: SyncWaiter[] = []
   /** The minimum end offset at open. A shorter log has lost durable entries. */
   #expectedEndOffset: number
   #reservedBytes = 0
@@ -60,8 +60,8 @@ export class EntryLog {
     this.#batches = new EntryBatches(options.clock)
     const isNew = !options.disk.exists(options.directory)
     let isOpen = false
-    this.#mark = new DurableMark(options.disk, markPath(options.directory))
-    this.#expectedEndOffset = this.#mark.offset
+    this.#durableMark = new DurableMark(options.disk, markPath(options.directory))
+    this.#expectedEndOffset = this.#durableMark.offset
     try {
       this.#log = Log.open({
         ...options,
@@ -70,22 +70,22 @@ export class EntryLog {
         cleanStart: false,
         storesLostRanges: false,
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
-        recoveryPoint: this.#mark.offset,
+        recoveryPoint: this.#durableMark.offset,
         lowerRecoveryPoint: offset => {
           // Keep the mark when recovery quarantines a segment: the repair must know where the log ended.
-          if (isOpen) this.#mark.reset(offset)
+          if (isOpen) this.#durableMark.reset(offset)
         }
       })
       isOpen = true
       this.#checkEndOffset()
       // Recovery has fsynced the entries it accepted. A new mark is fsynced, so a blank one always means corruption.
-      if (this.#mark.isBlank) this.#mark.reset(this.#log.logEndOffset)
-      else this.#mark.write(this.#log.logEndOffset)
+      if (this.#durableMark.isBlank) this.#durableMark.reset(this.#log.logEndOffset)
+      else this.#durableMark.write(this.#log.logEndOffset)
     } catch (error) {
-      this.#mark.close()
+      this.#durableMark.close()
       throw error
     }
-    this.#log.onDurable(() => this.#durable())
+    this.#log.onDurable(() => this.#onDurable())
   }
 
   /** The index of the last durable entry according to the durable mark. Does not open the log. */
@@ -137,16 +137,16 @@ export class EntryLog {
   readFrom(index: number): Entry[] {
     const entries: Entry[] = []
     const untilOffset = this.#log.logEndOffset
-    for (let next = Math.max(index, this.#log.logStartOffset); next < untilOffset; ) {
-      const read = this.#log.read({ fromOffset: next, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    for (let nextIndex = Math.max(index, this.#log.logStartOffset); nextIndex < untilOffset; ) {
+      const read = this.#log.read({ fromOffset: nextIndex, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
       try {
         const bytes = read.buffer ?? Buffer.alloc(0)
         for (let at = 0; at < bytes.length || at === 0; ) {
           const batch = this.#batches.validateAt(bytes, at)
-          if (batch?.index !== next) throw this.#corrupt(`entry ${next} is missing or corrupt`)
+          if (batch?.index !== nextIndex) throw this.#corruptionError(`entry ${nextIndex} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))
           at += batch.sizeBytes
-          next++
+          nextIndex++
         }
       } finally {
         read.release()
@@ -159,7 +159,7 @@ export class EntryLog {
   restartAfter({ index }: Position): void {
     this.#log.restartAt(index + 1)
     this.#options.copy.truncateFrom(0)
-    this.#clampWaiting()
+    this.#clampSyncWaiters()
   }
 
   /** Preallocates space for one entry, in addition to earlier reservations. Returns false if the disk is full. */
@@ -176,15 +176,15 @@ export class EntryLog {
     if (first !== undefined && first.index < this.#log.logEndOffset) {
       this.#log.truncateTo(first.index)
       this.#options.copy.truncateFrom(first.index)
-      this.#clampWaiting()
+      this.#clampSyncWaiters()
     }
     this.add(entries)
     // Entries written by `add` need no fsync of their own: they become durable with the next entries.
-    const isNothingNew = entries.length === 0 && this.#waiting.length === 0
+    const isNothingNew = entries.length === 0 && this.#syncWaiters.length === 0
     const endOffset = isNothingNew ? this.#log.durableEndOffset : this.#log.logEndOffset
-    this.#waiting.push({ endOffset, durable })
+    this.#syncWaiters.push({ endOffset, durable })
     // The callback must be asynchronous.
-    if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#durable())
+    if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#onDurable())
     else this.#log.requestSync()
   }
 
@@ -192,7 +192,7 @@ export class EntryLog {
   add(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.#log.logEndOffset, 'the stored log has no holes')
-      this.#appendOne(entry)
+      this.#appendEntry(entry)
     }
     this.#reservedBytes = 0
   }
@@ -206,46 +206,46 @@ export class EntryLog {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#waiting = []
+    this.#syncWaiters = []
     if (!this.#log.isFailed) this.#log.closeClean()
-    this.#mark.close()
+    this.#durableMark.close()
   }
 
   closeUnclean(): void {
     this.#isClosed = true
     this.#log.closeUnclean()
-    this.#mark.close()
+    this.#durableMark.close()
   }
 
-  #appendOne(entry: Entry): void {
+  #appendEntry(entry: Entry): void {
     const batch = this.#batches.encode(entry)
     const options = { leaderEpoch: entry.term, origin: 'raft' as const }
     this.#log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
     this.#options.copy.append(batch)
   }
 
-  #durable(): void {
+  #onDurable(): void {
     if (this.#isClosed) return
     const { durableEndOffset } = this.#log
     // Write the mark before acknowledging: an acknowledged entry must not look like a torn tail after a crash.
-    this.#mark.write(durableEndOffset)
-    // A single voter has the log's copy as a second record of its end.
-    if (!this.#options.copy.isActive) this.#mark.syncSoon(this.#options.clock, this.#options.onFatal)
-    while (this.#waiting[0] !== undefined && this.#waiting[0].endOffset <= durableEndOffset) {
-      this.#waiting.shift()?.durable()
+    this.#durableMark.write(durableEndOffset)
+    // A single voter skips this fsync, because its log copy also shows where the log ended.
+    if (!this.#options.copy.isActive) this.#durableMark.syncSoon(this.#options.clock, this.#options.onFatal)
+    while (this.#syncWaiters[0] !== undefined && this.#syncWaiters[0].endOffset <= durableEndOffset) {
+      this.#syncWaiters.shift()?.durable()
     }
   }
 
-  #clampWaiting(): void {
+  #clampSyncWaiters(): void {
     const { logEndOffset } = this.#log
-    for (const waiting of this.#waiting) waiting.endOffset = Math.min(waiting.endOffset, logEndOffset)
+    for (const waiter of this.#syncWaiters) waiter.endOffset = Math.min(waiter.endOffset, logEndOffset)
   }
 
   /** Runs before recovery truncates the tail, so that the evidence of a lost entry survives another crash. */
   #markIfCorrupt(tail: TornTail): void {
     if (!isCorruptTail(this.#options.disk, tail)) return
     this.#expectedEndOffset = tail.fromOffset + 1
-    this.#mark.reset(this.#expectedEndOffset)
+    this.#durableMark.reset(this.#expectedEndOffset)
   }
 
   /** Throws LogCorrupt if the log ends before the durable mark, even if all its batches are valid. */
@@ -253,10 +253,10 @@ export class EntryLog {
     if (this.#log.logEndOffset >= this.#expectedEndOffset) return
     const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
     this.#log.closeUnclean()
-    throw this.#corrupt(problem)
+    throw this.#corruptionError(problem)
   }
 
-  #corrupt(reason: string): LogCorrupt {
+  #corruptionError(reason: string): LogCorrupt {
     return new LogCorrupt({ path: this.#options.directory, position: 0, reason, quarantined: null })
   }
 }
@@ -266,15 +266,16 @@ export class EntryLog {
  * A gap from offset 0 is normal, because the log starts after a snapshot; `LogRecovery` checks that the two connect.
  */
 function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
-  let setAsideBytes = 0
+  let savedTailBytes = 0
   return {
     ...probe,
     tailSetAside(tail) {
-      setAsideBytes = tail.bytes
+      savedTailBytes = tail.bytes
       onTail(tail)
       probe.tailSetAside(tail)
     },
-    recovered: (scannedBytes, cutBytes) => probe.recovered(scannedBytes, Math.min(cutBytes, setAsideBytes)),
+    recovered: (scannedBytes, truncatedBytes) =>
+      probe.recovered(scannedBytes, Math.min(truncatedBytes, savedTailBytes)),
     holeFound(hole) {
       if (hole.fromOffset > 0) probe.holeFound(hole)
     }
@@ -288,7 +289,7 @@ function markPath(directory: string): string {
 
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
-/** How many zeros at the end of an entry are tried when its length field is in doubt. */
+/** The maximum number of trailing zero bytes to try as part of a batch whose length field may be corrupt. */
 const TRAILING_ZEROS_MAX = 16
 
 /**

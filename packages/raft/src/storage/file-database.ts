@@ -2,9 +2,9 @@
 import { type Disk, makeDurableDirectory, readWhole, synced } from '@streambus/base'
 import type { SnapshotDatabase } from './snapshot-store.ts'
 
-const TEMPORARY = '.tmp'
+const TEMPORARY_SUFFIX = '.tmp'
 
-/** One file for each key; a slash in a key is a dot in its name. */
+/** Stores each key in its own file. Slashes in the key become dots in the file name. */
 export class FileDatabase implements SnapshotDatabase {
   readonly #disk: Disk
   readonly #directory: string
@@ -18,7 +18,7 @@ export class FileDatabase implements SnapshotDatabase {
     if (!this.#disk.exists(this.#directory)) return
     for (const { name } of this.#disk.list(this.#directory)) {
       // A temporary file is left over from a write that a crash interrupted.
-      if (name.endsWith(TEMPORARY)) this.#disk.unlink(`${this.#directory}/${name}`)
+      if (name.endsWith(TEMPORARY_SUFFIX)) this.#disk.unlink(`${this.#directory}/${name}`)
     }
   }
 
@@ -54,19 +54,19 @@ export class FileDatabase implements SnapshotDatabase {
   }
 
   async #write(path: string, bytes: Buffer): Promise<void> {
-    const temporary = `${path}${TEMPORARY}`
-    if (this.#disk.exists(temporary)) this.#disk.unlink(temporary)
-    const file = this.#disk.open(temporary, { create: true })
+    const temporaryPath = `${path}${TEMPORARY_SUFFIX}`
+    if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
+    const file = this.#disk.open(temporaryPath, { create: true })
     try {
       file.write([bytes], 0)
       await synced(file)
     } catch (error) {
       // Delete the partial file, which would waste space on a full disk.
-      this.#disk.unlink(temporary)
+      this.#disk.unlink(temporaryPath)
       throw error
     } finally {
       file.close()
     }
-    this.#disk.rename(temporary, path)
+    this.#disk.rename(temporaryPath, path)
   }
 }

@@ -35,7 +35,7 @@ export class LogCopy {
   range(): CopiedRange | null {
     let first: Position | null = null
     let last: Position | null = null
-    for (const batch of this.#validBatches(this.#bytes())) {
+    for (const batch of this.#validBatches(this.#readFile())) {
       first ??= batch
       last = batch
     }
@@ -44,7 +44,7 @@ export class LogCopy {
 
   /** Returns the consecutive entries from `fromIndex` up to the first unreadable one. Throws DiskError. */
   read(fromIndex = 0): Entry[] {
-    const bytes = this.#bytes()
+    const bytes = this.#readFile()
     const batches = [...this.#validBatches(bytes)].filter(({ index }) => index >= fromIndex)
     return batches.map(batch => this.#batches.entryOf(bytes, batch))
   }
@@ -60,7 +60,7 @@ export class LogCopy {
       range.last.index === last?.index &&
       range.last.term === last.term
     if (!isComplete) return this.begin(entries)
-    this.#attempt(() => {
+    this.#runOrDeleteCopy(() => {
       this.#file = this.#disk.open(this.#path)
       // Truncate an unreadable tail, which would hide later appends.
       if (this.#file.sizeBytes() > this.#sizeBytes) this.#file.truncate(this.#sizeBytes)
@@ -70,13 +70,13 @@ export class LogCopy {
   /** Replaces the copy with `entries`. A crash leaves the old entries, the new ones, or a part of them. */
   begin(entries: readonly Entry[]): void {
     this.close()
-    this.#attempt(() => {
+    this.#runOrDeleteCopy(() => {
       const batches = entries.map(entry => this.#batches.encode(entry))
-      withFile(this.#disk, this.#temporary, { create: true }, file => {
+      withFile(this.#disk, this.#temporaryPath, { create: true }, file => {
         file.truncate(0)
         if (batches.length > 0) file.write(batches, 0)
       })
-      this.#disk.rename(this.#temporary, this.#path)
+      this.#disk.rename(this.#temporaryPath, this.#path)
       this.#file = this.#disk.open(this.#path)
       this.#sizeBytes = batches.reduce((sum, { length }) => sum + length, 0)
     })
@@ -85,7 +85,7 @@ export class LogCopy {
   /** Does nothing while the copy is inactive. */
   append(batch: Uint8Array): void {
     if (this.#file === null) return
-    this.#attempt(() => {
+    this.#runOrDeleteCopy(() => {
       this.#file?.write([batch], this.#sizeBytes)
       this.#sizeBytes += batch.length
     })
@@ -112,7 +112,7 @@ export class LogCopy {
   /** Returns false if there was no file to delete. */
   #unlink(): boolean {
     this.close()
-    const paths = [this.#temporary, this.#path].filter(path => this.#disk.exists(path))
+    const paths = [this.#temporaryPath, this.#path].filter(path => this.#disk.exists(path))
     for (const path of paths) this.#disk.unlink(path)
     return paths.length > 0
   }
@@ -122,28 +122,28 @@ export class LogCopy {
     this.#file = null
   }
 
-  #bytes(): Buffer {
+  #readFile(): Buffer {
     return this.#disk.exists(this.#path) ? readWhole(this.#disk, this.#path) : Buffer.alloc(0)
   }
 
   *#validBatches(bytes: Buffer): Generator<BatchPosition, void> {
     this.#sizeBytes = 0
-    for (let before: Position | null = null; ; ) {
+    for (let previous: Position | null = null; ; ) {
       const batch = this.#batches.validateAt(bytes, this.#sizeBytes)
       if (batch === null) return
-      if (before !== null && (batch.index !== before.index + 1 || batch.term < before.term)) return
+      if (previous !== null && (batch.index !== previous.index + 1 || batch.term < previous.term)) return
       yield batch
-      before = batch
+      previous = batch
       this.#sizeBytes += batch.sizeBytes
     }
   }
 
-  get #temporary(): string {
+  get #temporaryPath(): string {
     return `${this.#path}.tmp`
   }
 
   /** Runs `change`, and deletes the copy on a disk error. The log is authoritative, and needs the space more. */
-  #attempt(change: () => void): void {
+  #runOrDeleteCopy(change: () => void): void {
     try {
       change()
     } catch (error) {

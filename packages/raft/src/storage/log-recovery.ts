@@ -11,7 +11,7 @@ import type { StoredVote, VoteFile } from './vote-file.ts'
 /** The term of bootstrap entries, written before the first leader. A log that begins with one is complete. */
 export const BOOTSTRAP_TERM = 0
 
-const EMPTY: SnapshotInfo = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
+const EMPTY_SNAPSHOT: SnapshotInfo = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
 const CORRUPT_SNAPSHOT_NOTICE =
   'the latest snapshot is corrupt; no data is lost, because the log and the previous snapshot, if any, cover it'
 
@@ -54,16 +54,16 @@ export class LogRecovery {
   /** Throws LogCorrupt if the only voter has lost entries. Throws DiskError. */
   open(): OpenedLog {
     const { vote, isSnapshotCorrupt } = this.#input
-    // A log that has lost its tail may even show this node as the only voter.
+    // Decide by the vote file, because a log that has lost its tail may wrongly show this node as the only voter.
     const needsMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
     const isMarkMissing = needsMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
     const recoverTo = isMarkMissing ? this.#suspendVoting() : vote.recoverTo
     if (isMarkMissing) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
     try {
-      const whole = { ...this.#openIntact(), recoverTo }
-      const opened = vote.isAlone ? this.#appendFromCopy(whole) : whole
+      const intactLog = { ...this.#openIntact(), recoverTo }
+      const openedLog = vote.isAlone ? this.#appendFromCopy(intactLog) : intactLog
       if (isSnapshotCorrupt) this.#options.onDamage?.(`${this.#snapshotsPath}: ${CORRUPT_SNAPSHOT_NOTICE}`)
-      return opened
+      return openedLog
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       return vote.isAlone ? this.#restore(error) : this.#quarantineAndReset(error)
@@ -90,7 +90,7 @@ export class LogRecovery {
     const entries = log.readFrom(log.firstIndex)
     const snapshot = snapshotBeforeBootstrap(entries)
     if (entries.length === 0 && vote.isAlone && hasRunBefore)
-      throw this.#corrupt('there is neither a log nor a snapshot')
+      throw this.#corruptionError('there is neither a log nor a snapshot')
     // A single voter's empty log may begin anywhere: its bootstrap was interrupted.
     if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1)
       throw this.#gapError(log.firstIndex)
@@ -98,30 +98,30 @@ export class LogRecovery {
   }
 
   /**
-   * Appends the entries that a power loss tore off the log but that its copy still has. If the disk lost fsynced data,
-   * they are needed. Otherwise they are unacknowledged proposals, which are safe to keep: no other entries had their
-   * indexes.
+   * Appends the entries that a power loss removed from the log but that its copy still has. If the disk lost fsynced
+   * data, they are needed. Otherwise they are unacknowledged proposals, which are safe to keep: no other entries had
+   * their indexes.
    */
-  #appendFromCopy(opened: OpenedLog): OpenedLog {
-    const { log, entries, snapshot } = opened
+  #appendFromCopy(openedLog: OpenedLog): OpenedLog {
+    const { log, entries, snapshot } = openedLog
     const { copy } = this.#input
-    const copied = copy.range()
-    if (copied === null || copied.last.index <= log.lastIndex) return opened
+    const copyRange = copy.range()
+    if (copyRange === null || copyRange.last.index <= log.lastIndex) return openedLog
     if (log.lastIndex < log.firstIndex && this.#input.snapshot === null) {
-      if (copied.last.term > BOOTSTRAP_TERM) throw this.#corrupt('it is empty, but its copy is not')
-      return opened
+      if (copyRange.last.term > BOOTSTRAP_TERM) throw this.#corruptionError('it is empty, but its copy is not')
+      return openedLog
     }
-    const more = copy.read(log.lastIndex + 1)
+    const missingEntries = copy.read(log.lastIndex + 1)
     const last = entries.at(-1) ?? snapshot
-    if (more[0]?.index !== log.lastIndex + 1 || more[0].term < last.term) return opened
-    log.add(more)
+    if (missingEntries[0]?.index !== log.lastIndex + 1 || missingEntries[0].term < last.term) return openedLog
+    log.add(missingEntries)
     // Closing the log fsyncs the added entries.
     log.close()
-    return { ...opened, log: this.#openLog(this.#directory), entries: [...entries, ...more] }
+    return { ...openedLog, log: this.#openLog(this.#directory), entries: [...entries, ...missingEntries] }
   }
 
   get #snapshot(): SnapshotInfo {
-    return this.#input.snapshot ?? EMPTY
+    return this.#input.snapshot ?? EMPTY_SNAPSHOT
   }
 
   #openLog(directory: string): EntryLog {
@@ -135,9 +135,10 @@ export class LogRecovery {
     // No other leader has written to a single voter's log, so it cannot conflict with the snapshot.
     if (vote.isAlone && log.lastIndex >= snapshot.index) return log.readFrom(snapshot.index + 1)
     const entries = log.readFrom(snapshot.index)
-    const same = entries.find(({ index }) => index === snapshot.index)
-    const continues = same === undefined ? log.firstIndex === snapshot.index + 1 : same.term === snapshot.term
-    if (continues) return entries.filter(({ index }) => index > snapshot.index)
+    const snapshotEntry = entries.find(({ index }) => index === snapshot.index)
+    const matchesSnapshot =
+      snapshotEntry === undefined ? log.firstIndex === snapshot.index + 1 : snapshotEntry.term === snapshot.term
+    if (matchesSnapshot) return entries.filter(({ index }) => index > snapshot.index)
     // The log predates the installed snapshot, so discard it.
     log.restartAfter(snapshot)
     return []
@@ -154,18 +155,18 @@ export class LogRecovery {
     const isComplete = entries !== null && (latestSnapshot !== null || entries[0]?.term === BOOTSTRAP_TERM)
     if (!isComplete) throw error
     // The corrupt log stays in place until its replacement is complete.
-    const restored = `${directory}.restored`
-    EntryLog.remove(disk, restored)
+    const restoredPath = `${directory}.restored`
+    EntryLog.remove(disk, restoredPath)
     const snapshot = latestSnapshot ?? snapshotBeforeBootstrap(entries)
-    const log = this.#openLog(restored)
+    const log = this.#openLog(restoredPath)
     log.restartAfter(snapshot)
     log.add(entries)
     log.close()
-    const quarantined = this.#quarantine()
-    disk.rename(restored, directory)
+    const quarantinePath = this.#quarantine()
+    disk.rename(restoredPath, directory)
     disk.syncDirectory(this.#options.directory)
-    EntryLog.remove(disk, restored)
-    onDamage?.(`${error.message}. It is kept as ${quarantined}, and the lost entries were restored from its copy`)
+    EntryLog.remove(disk, restoredPath)
+    onDamage?.(`${error.message}. It is kept as ${quarantinePath}, and the lost entries were restored from its copy`)
     return { log: this.#openLog(directory), entries, snapshot, recoverTo: null }
   }
 
@@ -174,11 +175,11 @@ export class LogRecovery {
     const { isSnapshotCorrupt } = this.#input
     const snapshot = this.#snapshot
     const recoverTo = this.#suspendVoting()
-    const quarantined = this.#quarantine()
+    const newPath = this.#quarantine()
     disk.syncDirectory(this.#options.directory)
     EntryLog.resetMark(disk, this.#directory)
     onDamage?.(
-      `${error.message}. It is kept as ${quarantined}${isSnapshotCorrupt ? '; the latest snapshot is also corrupt' : ''}`
+      `${error.message}. It is kept as ${newPath}${isSnapshotCorrupt ? '; the latest snapshot is also corrupt' : ''}`
     )
     const log = this.#openLog(this.#directory)
     log.restartAfter(snapshot)
@@ -191,8 +192,8 @@ export class LogRecovery {
     const { vote, voteFile } = this.#input
     // Scan the segments too, because the mark may be corrupt, or out of date after a power loss.
     const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
-    const lastStored = (lastBatch?.endOffset ?? 0) - 1
-    const durableIndex = Math.max(EntryLog.lastDurableIndex(disk, this.#directory), lastStored)
+    const lastStoredIndex = (lastBatch?.endOffset ?? 0) - 1
+    const durableIndex = Math.max(EntryLog.lastDurableIndex(disk, this.#directory), lastStoredIndex)
     const recoverTo = {
       index: Math.max(durableIndex, vote.recoverTo?.index ?? 0, this.#snapshot.index),
       term: vote.term
@@ -205,19 +206,19 @@ export class LogRecovery {
   #quarantine(): string {
     const { disk } = this.#options
     for (let count = 1; ; count++) {
-      const quarantined = `${this.#directory}.damaged-${count}`
-      if (disk.exists(quarantined)) continue
-      disk.rename(this.#directory, quarantined)
-      return quarantined
+      const quarantinePath = `${this.#directory}.damaged-${count}`
+      if (disk.exists(quarantinePath)) continue
+      disk.rename(this.#directory, quarantinePath)
+      return quarantinePath
     }
   }
 
   #gapError(firstIndex: number): LogCorrupt {
-    const readable = `the latest snapshot in ${this.#snapshotsPath} that can be read ends at ${this.#snapshot.index}`
-    return this.#corrupt(`it begins at entry ${firstIndex}, and ${readable}`)
+    const detail = `the latest snapshot in ${this.#snapshotsPath} that can be read ends at ${this.#snapshot.index}`
+    return this.#corruptionError(`it begins at entry ${firstIndex}, and ${detail}`)
   }
 
-  #corrupt(reason: string): LogCorrupt {
+  #corruptionError(reason: string): LogCorrupt {
     return new LogCorrupt({ path: this.#directory, position: 0, reason, quarantined: null })
   }
 
@@ -228,7 +229,7 @@ export class LogRecovery {
 
 /** The empty snapshot that precedes a log without a snapshot. Its index is just before the first bootstrap entry. */
 function snapshotBeforeBootstrap([first]: readonly Entry[]): SnapshotInfo {
-  return first?.term === BOOTSTRAP_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
+  return first?.term === BOOTSTRAP_TERM ? { ...EMPTY_SNAPSHOT, index: first.index - 1 } : EMPTY_SNAPSHOT
 }
 
 interface SalvageOptions extends Pick<EntryLogOptions, 'disk' | 'clock' | 'directory'> {
@@ -242,13 +243,13 @@ interface SalvageOptions extends Pick<EntryLogOptions, 'disk' | 'clock' | 'direc
 /** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
 function salvage(options: SalvageOptions): Entry[] | null {
   const { copied, fromIndex, durableIndex } = options
-  const found = new Map(copied.map(entry => [entry.index, entry]))
-  for (const entry of readValidEntries(options)) found.set(entry.index, entry)
-  const indexes = [...found.keys()].filter(index => index >= (fromIndex ?? 0)).sort((a, b) => a - b)
+  const entriesByIndex = new Map(copied.map(entry => [entry.index, entry]))
+  for (const entry of readValidEntries(options)) entriesByIndex.set(entry.index, entry)
+  const indexes = [...entriesByIndex.keys()].filter(index => index >= (fromIndex ?? 0)).sort((a, b) => a - b)
   const last = Math.max(durableIndex, indexes.at(-1) ?? 0)
   const entries: Entry[] = []
   for (let index = fromIndex ?? indexes[0] ?? 0; index <= last; index++) {
-    const entry = found.get(index)
+    const entry = entriesByIndex.get(index)
     if (entry === undefined || entry.term < (entries.at(-1)?.term ?? 0)) return null
     entries.push(entry)
   }
@@ -264,16 +265,16 @@ function* readValidEntries({ disk, clock, directory }: SalvageOptions): Generato
     if (file?.kind !== 'log') continue
     const bytes = readWhole(disk, `${directory}/${name}`)
     // No checksum covers an entry's index, so it must be checked against the previous entry's.
-    let expected: number | null = file.baseOffset
+    let expectedIndex: number | null = file.baseOffset
     for (let at = 0; at < bytes.length; ) {
       const batch = batches.validateAt(bytes, at)
-      if (batch === null || (expected !== null && batch.index !== expected)) {
-        expected = null
+      if (batch === null || (expectedIndex !== null && batch.index !== expectedIndex)) {
+        expectedIndex = null
         at++
         continue
       }
       yield batches.entryOf(bytes, batch)
-      expected = batch.index + 1
+      expectedIndex = batch.index + 1
       at += batch.sizeBytes
     }
   }

@@ -28,8 +28,10 @@ export function hasVote(disk: LostVoteOptions['disk'], directory: string): boole
 
 /** The identity in the vote file; null if that is missing or corrupt. Throws DiskError. */
 export function storedIdentity(disk: LostVoteOptions['disk'], directory: string): Identity | null {
-  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
-  return found === null || found instanceof VoteUnreadable ? null : { cluster: found.cluster, id: found.id }
+  const storedVote = new VoteFile(disk, `${directory}/vote`).tryRead()
+  return storedVote === null || storedVote instanceof VoteUnreadable
+    ? null
+    : { cluster: storedVote.cluster, id: storedVote.id }
 }
 
 /**
@@ -38,16 +40,16 @@ export function storedIdentity(disk: LostVoteOptions['disk'], directory: string)
  */
 export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
   const { disk, directory, identity } = options
-  const found = new VoteFile(disk, `${directory}/vote`).tryRead()
+  const storedVote = new VoteFile(disk, `${directory}/vote`).tryRead()
   const hasLog = EntryLog.exists(disk, `${directory}/log`)
-  if (found !== null && !(found instanceof VoteUnreadable)) {
-    if (found.isAlone || found.cluster !== identity.cluster) return 'kept'
+  if (storedVote !== null && !(storedVote instanceof VoteUnreadable)) {
+    if (storedVote.isAlone || storedVote.cluster !== identity.cluster) return 'kept'
     // Without the log and its durable mark, there is no record of which entries the node has acknowledged.
-    return hasLog && found.id === identity.id ? 'kept' : 'lost'
+    return hasLog && storedVote.id === identity.id ? 'kept' : 'lost'
   }
   // Only a single voter has a copy of its log.
-  if (found === null && disk.exists(`${directory}/log.copy`)) return 'kept'
-  if (found === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
+  if (storedVote === null && disk.exists(`${directory}/log.copy`)) return 'kept'
+  if (storedVote === null && !hasLog && !disk.exists(`${directory}/snapshots`)) return 'empty'
   try {
     const { voters } = await storedMembership(options)
     if (voters.length === 0) return 'empty'

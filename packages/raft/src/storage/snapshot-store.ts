@@ -1,4 +1,4 @@
-// Snapshots in an ordered key-value store such as `level`: a checksum for each piece, the manifest last.
+// Stores snapshots in an ordered key-value store such as `level`, as checksummed chunks (pieces) and a manifest.
 import { crc32c } from '@streambus/base'
 import { isSamePosition, type Position, type SnapshotInfo } from '../core/entry.ts'
 import type { FoundPiece } from '../node/interfaces.ts'
@@ -34,7 +34,7 @@ const RETAINED_SNAPSHOTS = 2
 export class SnapshotStore {
   readonly #database: SnapshotDatabase
   /** The snapshot being received, and the number of its consecutive pieces so far. */
-  #received: { readonly snapshot: Position; count: number } | null = null
+  #incomingSnapshot: { readonly snapshot: Position; count: number } | null = null
   /** Manifests of snapshots that could not be read at the start. */
   readonly #corruptManifests = new Set<string>()
 
@@ -47,7 +47,7 @@ export class SnapshotStore {
    */
   async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isCorrupt: boolean }> {
     await this.#database.open()
-    await this.#findReceived()
+    await this.#findPartialTransfer()
     for (const key of (await this.#keys('manifest/')).toReversed()) {
       const latest = await this.#read(key)
       if (latest !== null) return { latest, isCorrupt: this.#corruptManifests.size > 0 }
@@ -73,9 +73,9 @@ export class SnapshotStore {
         bytes += piece.length
         await this.#put(keys.at(-1) as string, piece)
       }
-      return (await this.#finish(info, keys.length)) === null ? null : bytes
+      return (await this.#commit(info, keys.length)) === null ? null : bytes
     } catch (error) {
-      await this.#drop([manifestKey(info), ...keys]).catch(() => {})
+      await this.#deleteKeys([manifestKey(info), ...keys]).catch(() => {})
       throw error
     }
   }
@@ -85,26 +85,28 @@ export class SnapshotStore {
    * replace a corrupt newer one.
    */
   async oldestIndex(): Promise<number> {
-    const oldest = (await this.#keys('manifest/'))
+    const oldestKey = (await this.#keys('manifest/'))
       .filter(key => !this.#corruptManifests.has(key))
       .at(-RETAINED_SNAPSHOTS)
-    return oldest === undefined ? 0 : Number(oldest.split('/')[1])
+    return oldestKey === undefined ? 0 : Number(oldestKey.split('/')[1])
   }
 
   async readPiece(snapshot: Position, piece: number): Promise<FoundPiece | null> {
-    const manifest = await this.#manifest(manifestKey(snapshot))
+    const manifest = await this.#readManifest(manifestKey(snapshot))
     if (manifest?.pieceCount === 0) return { bytes: Buffer.alloc(0), pieceCount: 0 }
     const bytes = await this.#get(pieceKey(snapshot, piece))
     return manifest === null || bytes === null ? null : { bytes, pieceCount: manifest.pieceCount }
   }
 
   receivedCount(snapshot: Position): number {
-    return this.#received !== null && isSamePosition(this.#received.snapshot, snapshot) ? this.#received.count : 0
+    return this.#incomingSnapshot !== null && isSamePosition(this.#incomingSnapshot.snapshot, snapshot)
+      ? this.#incomingSnapshot.count
+      : 0
   }
 
   /** Counts a piece whose write is queued. The next one may arrive before that write has begun. */
   expect({ index, term }: Position, piece: number): void {
-    this.#received = { snapshot: { index, term }, count: piece + 1 }
+    this.#incomingSnapshot = { snapshot: { index, term }, count: piece + 1 }
   }
 
   receive(snapshot: Position, piece: number, bytes: Uint8Array): Promise<void> {
@@ -113,29 +115,29 @@ export class SnapshotStore {
 
   /** Completes a received snapshot and returns its pieces, or null if any is missing or corrupt. */
   async complete(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
-    this.#received = null
-    return this.#finish(info, pieceCount)
+    this.#incomingSnapshot = null
+    return this.#commit(info, pieceCount)
   }
 
   /** Verifies the pieces and then writes the manifest, which commits the snapshot. */
-  async #finish(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
-    const pieces = await this.#pieces(info, pieceCount)
+  async #commit(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
+    const pieces = await this.#readPieces(info, pieceCount)
     if (pieces === null) return null
     await this.#put(manifestKey(info), Buffer.from(JSON.stringify({ ...info, pieceCount })))
-    const found = await this.#read(manifestKey(info))
-    if (found !== null) await this.#dropOld()
-    return found?.pieces ?? null
+    const storedSnapshot = await this.#read(manifestKey(info))
+    if (storedSnapshot !== null) await this.#deleteOldSnapshots()
+    return storedSnapshot?.pieces ?? null
   }
 
   async #read(key: string): Promise<FoundSnapshot | null> {
-    const manifest = await this.#manifest(key)
-    const pieces = manifest === null ? null : await this.#pieces(manifest, manifest.pieceCount)
+    const manifest = await this.#readManifest(key)
+    const pieces = manifest === null ? null : await this.#readPieces(manifest, manifest.pieceCount)
     if (manifest === null || pieces === null) return null
     const { index, term, membership } = manifest
     return { info: { index, term, membership }, pieces }
   }
 
-  async #pieces(snapshot: Position, count: number): Promise<Buffer[] | null> {
+  async #readPieces(snapshot: Position, count: number): Promise<Buffer[] | null> {
     const pieces: Buffer[] = []
     for (let piece = 0; piece < count; piece++) {
       const bytes = await this.#get(pieceKey(snapshot, piece))
@@ -145,23 +147,23 @@ export class SnapshotStore {
     return pieces
   }
 
-  async #manifest(key: string): Promise<Manifest | null> {
+  async #readManifest(key: string): Promise<Manifest | null> {
     const bytes = await this.#get(key)
     return bytes === null ? null : (JSON.parse(bytes.toString()) as Manifest)
   }
 
-  async #dropOld(): Promise<void> {
+  async #deleteOldSnapshots(): Promise<void> {
     const manifests = await this.#keys('manifest/')
-    const oldest = manifests.filter(key => !this.#corruptManifests.has(key)).at(-RETAINED_SNAPSHOTS)
-    if (oldest === undefined || oldest === manifests[0]) return
-    const old = manifests.filter(key => key < oldest)
-    const pieces = await this.#database.keys({ gt: 'piece/', lt: oldest.replace('manifest/', 'piece/') }).all()
+    const oldestKey = manifests.filter(key => !this.#corruptManifests.has(key)).at(-RETAINED_SNAPSHOTS)
+    if (oldestKey === undefined || oldestKey === manifests[0]) return
+    const obsoleteManifests = manifests.filter(key => key < oldestKey)
+    const pieces = await this.#database.keys({ gt: 'piece/', lt: oldestKey.replace('manifest/', 'piece/') }).all()
     // Delete the manifests first, because a manifest without its pieces would look like corruption.
-    await this.#drop(old)
-    await this.#drop(pieces)
+    await this.#deleteKeys(obsoleteManifests)
+    await this.#deleteKeys(pieces)
   }
 
-  #drop(keys: readonly string[]): Promise<void> {
+  #deleteKeys(keys: readonly string[]): Promise<void> {
     return this.#database.batch(
       keys.map(key => ({ type: 'del', key })),
       { sync: true }
@@ -169,7 +171,7 @@ export class SnapshotStore {
   }
 
   /** Finds the pieces of an interrupted transfer, which are newer than the latest manifest. */
-  async #findReceived(): Promise<void> {
+  async #findPartialTransfer(): Promise<void> {
     const latest = (await this.#keys('manifest/')).at(-1)
     const from = latest === undefined ? 'piece/' : `${latest.replace('manifest/', 'piece/')}~`
     const keys = await this.#database.keys({ gt: from, lt: 'piece/~' }).all()
@@ -178,7 +180,7 @@ export class SnapshotStore {
     const snapshot = { index: Number(index), term: Number(term) }
     let count = 0
     while ((await this.#get(pieceKey(snapshot, count))) !== null) count++
-    this.#received = { snapshot, count }
+    this.#incomingSnapshot = { snapshot, count }
   }
 
   #keys(prefix: string): Promise<string[]> {
@@ -201,14 +203,14 @@ export class SnapshotStore {
   }
 }
 
-function padded(value: number): string {
+function zeroPad(value: number): string {
   return String(value).padStart(16, '0')
 }
 
 function manifestKey({ index, term }: Position): string {
-  return `manifest/${padded(index)}/${padded(term)}`
+  return `manifest/${zeroPad(index)}/${zeroPad(term)}`
 }
 
 function pieceKey({ index, term }: Position, piece: number): string {
-  return `piece/${padded(index)}/${padded(term)}/${padded(piece)}`
+  return `piece/${zeroPad(index)}/${zeroPad(term)}/${zeroPad(piece)}`
 }

@@ -9,7 +9,7 @@ export interface Identity {
 }
 
 export interface StoredVote extends Identity, VoteState {
-  /** See `StoredState` of the core. */
+  /** The last position of the log before durable entries were lost, or null if none were lost. */
   readonly recoverTo: Position | null
   /** Whether this node is the only voter, so that no peer can repair it. Stored here because the log may be lost. */
   readonly isAlone: boolean

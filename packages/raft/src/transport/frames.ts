@@ -15,10 +15,10 @@ export function frame(body: Uint8Array): Buffer {
 
 /** Reassembles frames from received chunks. It allocates no memory based on a frame's declared length. */
 export class FrameReader {
-  /** Maximum body size; the peer may not be identified yet. */
+  /** The maximum size of a frame body. Mutable, because the limit is lower until the peer is identified. */
   bytesMax: number
   #chunks: Buffer[] = []
-  #bytes = 0
+  #bufferedBytes = 0
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax
@@ -26,26 +26,26 @@ export class FrameReader {
 
   push(chunk: Buffer): void {
     this.#chunks.push(chunk)
-    this.#bytes += chunk.length
+    this.#bufferedBytes += chunk.length
   }
 
   /** Returns the next complete body as a view of the received bytes, or null. Throws FrameTooLarge. */
   next(): Buffer | null {
-    if (this.#bytes < LENGTH_BYTES) return null
+    if (this.#bufferedBytes < LENGTH_BYTES) return null
     const first = this.#chunks[0] as Buffer
-    const length = (first.length >= LENGTH_BYTES ? first : this.#joined()).readUInt32BE()
+    const length = (first.length >= LENGTH_BYTES ? first : this.#concatChunks()).readUInt32BE()
     if (length > this.bytesMax)
       throw new FrameTooLarge(`a frame of ${length} bytes exceeds the limit of ${this.bytesMax}`)
     const end = LENGTH_BYTES + length
-    if (this.#bytes < end) return null
-    const bytes = (this.#chunks[0] as Buffer).length >= end ? (this.#chunks[0] as Buffer) : this.#joined()
+    if (this.#bufferedBytes < end) return null
+    const bytes = (this.#chunks[0] as Buffer).length >= end ? (this.#chunks[0] as Buffer) : this.#concatChunks()
     if (bytes.length === end) this.#chunks.shift()
     else this.#chunks[0] = bytes.subarray(end)
-    this.#bytes -= end
+    this.#bufferedBytes -= end
     return bytes.subarray(LENGTH_BYTES, end)
   }
 
-  #joined(): Buffer {
+  #concatChunks(): Buffer {
     const bytes = Buffer.concat(this.#chunks)
     this.#chunks = [bytes]
     return bytes

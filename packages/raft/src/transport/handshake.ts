@@ -62,8 +62,8 @@ export function identifyPeer(
   sockets: Pick<Sockets, 'dial'>,
   question = ''
 ): Promise<HandshakeResponse> {
-  const anonymous = { cluster: '', from: '', address: '', to: null, question }
-  return handshake(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...anonymous }, sockets)
+  const anonymousFields = { cluster: '', from: '', address: '', to: null, question }
+  return handshake(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...anonymousFields }, sockets)
 }
 
 /** Connects and performs the handshake. The caller must attach its listeners to the socket immediately. */
@@ -79,9 +79,9 @@ export function connectToPeer(
       socket.destroy()
       reject(new Error(`${address}: ${error.message}`, { cause: error }))
     }
-    const closed = (): void => fail(new Error('the connection was closed'))
-    const timedOut = (): void => fail(new Error('no response'))
-    const received = (chunk: Buffer): void => {
+    const onClose = (): void => fail(new Error('the connection was closed'))
+    const onTimeout = (): void => fail(new Error('no response'))
+    const onData = (chunk: Buffer): void => {
       try {
         reader.push(chunk)
         const body = reader.next()
@@ -89,26 +89,26 @@ export function connectToPeer(
         if (body !== null && response === null) fail(new Error('the peer is not a cluster node'))
         if (response === null) return
         if (response.refusal !== null) return fail(new Error(`it belongs to ${response.refusal}`))
-        socket.off('data', received).off('close', closed).off('error', fail).off('timeout', timedOut).setTimeout(0)
+        socket.off('data', onData).off('close', onClose).off('error', fail).off('timeout', onTimeout).setTimeout(0)
         resolve({ socket, response })
       } catch (error) {
         fail(error as Error)
       }
     }
     socket.setTimeout(IDLE_TIMEOUT_MS)
-    socket.on('data', received).on('close', closed).on('error', fail).on('timeout', timedOut)
+    socket.on('data', onData).on('close', onClose).on('error', fail).on('timeout', onTimeout)
     socket.write(frame(Buffer.from(JSON.stringify(request))))
   })
 }
 
 export function rejectionReason(
   request: HandshakeRequest,
-  own: { readonly cluster: string; readonly id: NodeId }
+  localNode: { readonly cluster: string; readonly id: NodeId }
 ): HandshakeResponse['refusal'] {
   if (request.version !== WIRE_VERSION) return 'another version'
   const isDiscovery = request.cluster === '' && request.to === null
-  if (request.cluster !== own.cluster && !isDiscovery) return 'another cluster'
-  return request.to === null || request.to === own.id ? null : 'another node'
+  if (request.cluster !== localNode.cluster && !isDiscovery) return 'another cluster'
+  return request.to === null || request.to === localNode.id ? null : 'another node'
 }
 
 /** Returns null if the bytes are not a valid handshake request. */

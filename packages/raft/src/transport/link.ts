@@ -44,11 +44,11 @@ export class Link {
   readonly #options: LinkOptions
   #socket: Socket | null = null
   #isOpen = false
-  #isLost = false
+  #isDisconnectReported = false
   #isClosed = false
   #isFirstAttempt = true
-  #redialMs = RECONNECT_BACKOFF_MS.first
-  #redial: Timer | null = null
+  #reconnectBackoffMs = RECONNECT_BACKOFF_MS.first
+  #reconnectTimer: Timer | null = null
   #lastReceivedMs = 0
   #idleTimer: Timer | null = null
   /** The incarnation of the last connected peer process, unless it is known to have exited. */
@@ -89,13 +89,13 @@ export class Link {
   /** Reconnects without waiting for the backoff, because the peer is known to be up. */
   reconnectNow(): void {
     if (this.#socket !== null || this.#isClosed) return
-    this.#redial?.cancel()
+    this.#reconnectTimer?.cancel()
     this.#dial()
   }
 
   close(): void {
     this.#isClosed = true
-    this.#redial?.cancel()
+    this.#reconnectTimer?.cancel()
     this.#idleTimer?.cancel()
     this.#socket?.destroy()
   }
@@ -109,13 +109,13 @@ export class Link {
     this.#lastReceivedMs = this.#options.clock.monotonicMs()
     this.#closeWhenIdle(socket)
     socket.write(frame(Buffer.from(JSON.stringify(request))))
-    socket.on('data', chunk => this.#received(socket, reader, chunk))
+    socket.on('data', chunk => this.#handleData(socket, reader, chunk))
     let code: string | undefined
     socket.on('error', (error: NodeJS.ErrnoException) => {
       code = error.code
-      this.#reportLost()
+      this.#reportDisconnect()
     })
-    socket.on('end', () => this.#reportLost())
+    socket.on('end', () => this.#reportDisconnect())
     socket.on('close', () => this.#handleClose(code))
   }
 
@@ -124,15 +124,15 @@ export class Link {
    */
   #closeWhenIdle(socket: Socket, isRecheck = false): void {
     const { clock } = this.#options
-    const leftMs = this.#lastReceivedMs + IDLE_TIMEOUT_MS - clock.monotonicMs()
-    if (leftMs > 0) this.#idleTimer = clock.after(leftMs, () => this.#closeWhenIdle(socket))
+    const remainingMs = this.#lastReceivedMs + IDLE_TIMEOUT_MS - clock.monotonicMs()
+    if (remainingMs > 0) this.#idleTimer = clock.after(remainingMs, () => this.#closeWhenIdle(socket))
     else if (isRecheck) socket.destroy()
     // After a process pause, this timer fires before pending data is read, so check once more.
     else this.#idleTimer = clock.after(IDLE_RECHECK_MS, () => this.#closeWhenIdle(socket, true))
   }
 
   /** After the handshake response, the peer sends only keepalives, which are empty frames. */
-  #received(socket: Socket, reader: FrameReader, chunk: Buffer): void {
+  #handleData(socket: Socket, reader: FrameReader, chunk: Buffer): void {
     this.#lastReceivedMs = this.#options.clock.monotonicMs()
     try {
       reader.push(chunk)
@@ -153,9 +153,9 @@ export class Link {
   #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: HandshakeResponse): void {
     this.#isFirstAttempt = false
     const { listener, peer } = this.#options
-    const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
+    const isNewIncarnation = this.#incarnation !== null && this.#incarnation !== incarnation
     // A different process now has the address, so the previous one has exited.
-    if (isOther) this.#reportExit()
+    if (isNewIncarnation) this.#reportExit()
     if (refusal === 'another process') listener.refusedAsCopy?.(peer.id)
     if (refusal === 'another quorum') listener.refusedAsLost?.(peer)
     if (refusal !== null || id !== peer.id) {
@@ -164,30 +164,30 @@ export class Link {
     }
     this.#incarnation = incarnation
     this.#isOpen = true
-    this.#isLost = false
-    this.#redialMs = RECONNECT_BACKOFF_MS.first
+    this.#isDisconnectReported = false
+    this.#reconnectBackoffMs = RECONNECT_BACKOFF_MS.first
     listener.connected(id)
   }
 
   #handleClose(code: string | undefined): void {
     const wasOpen = this.#isOpen
     this.#isFirstAttempt = false
-    if (!this.#isClosed) this.#reportLost()
+    if (!this.#isClosed) this.#reportDisconnect()
     this.#isOpen = false
     this.#socket = null
     this.#idleTimer?.cancel()
     if (this.#isClosed) return
     // A closed connection followed by a refused one means that the peer's process has exited.
     if (code === 'ECONNREFUSED') this.#reportExit()
-    const delayMs = wasOpen ? 0 : this.#redialMs
-    this.#redialMs = Math.min(this.#redialMs * 2, RECONNECT_BACKOFF_MS.max)
-    this.#redial = this.#options.clock.after(delayMs, () => this.#dial())
+    const delayMs = wasOpen ? 0 : this.#reconnectBackoffMs
+    this.#reconnectBackoffMs = Math.min(this.#reconnectBackoffMs * 2, RECONNECT_BACKOFF_MS.max)
+    this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#dial())
   }
 
   /** Also called on `end` and `error`, because Node emits `close` only after the other I/O events of the same turn. */
-  #reportLost(): void {
-    if (this.#isLost || !this.#isOpen) return
-    this.#isLost = true
+  #reportDisconnect(): void {
+    if (this.#isDisconnectReported || !this.#isOpen) return
+    this.#isDisconnectReported = true
     this.#options.listener.lost?.(this.#options.peer.id)
   }
 

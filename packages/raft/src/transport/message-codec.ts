@@ -8,7 +8,7 @@ import type { ApplicationMessage, NodeMessage, TransferMessage } from '../node/i
 type AnyBody = Body | TransferMessage['body'] | ApplicationMessage['body']
 
 /** A kind's index in this list is its code on the wire, so new kinds must be appended. */
-const KINDS = [
+const MESSAGE_KINDS = [
   'pre-vote',
   'pre-vote-result',
   'vote',
@@ -36,7 +36,7 @@ export class MessageCodec {
   encode(message: NodeMessage | ApplicationMessage): Buffer {
     const term = 'term' in message ? message.term : 0
     return this.#packr.pack([
-      KINDS.indexOf(message.body.kind),
+      MESSAGE_KINDS.indexOf(message.body.kind),
       message.from,
       message.to,
       term,
@@ -44,7 +44,7 @@ export class MessageCodec {
     ])
   }
 
-  /** Throws BadMessage. Nothing in the result refers to `bytes`. */
+  /** Decodes a message into values that share no memory with `bytes`. Throws BadMessage. */
   decode(bytes: Uint8Array): NodeMessage | ApplicationMessage {
     let values: unknown
     try {
@@ -53,7 +53,7 @@ export class MessageCodec {
       throw new BadMessage(`a message is not msgpack: ${(error as Error).message}`)
     }
     const fields = new Fields(values)
-    const kind = KINDS[fields.count()]
+    const kind = MESSAGE_KINDS[fields.count()]
     if (kind === undefined) throw new BadMessage('a message is of an unknown kind')
     const from = fields.text()
     const to = fields.text()
@@ -179,15 +179,15 @@ function readMembership(fields: Fields): Membership {
 
 function readMembers(fields: Fields): Member[] {
   return fields.list().map(member => {
-    const each = new Fields(member)
-    return { id: each.text(), address: each.text() }
+    const memberFields = new Fields(member)
+    return { id: memberFields.text(), address: memberFields.text() }
   })
 }
 
 /** Reads the fields of a message in order, and validates the type of each. */
 class Fields {
   readonly #values: readonly unknown[]
-  #at = 0
+  #fieldIndex = 0
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new BadMessage('a message is not a list of fields')
@@ -195,32 +195,32 @@ class Fields {
   }
 
   get left(): number {
-    return this.#values.length - this.#at
+    return this.#values.length - this.#fieldIndex
   }
 
   count(): number {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!Number.isSafeInteger(value) || (value as number) < 0) throw new BadMessage(`${String(value)} is not a count`)
     return value as number
   }
 
   flag(): boolean {
-    return this.#take('boolean') as boolean
+    return this.#readField('boolean') as boolean
   }
 
   text(): string {
-    return this.#take('string') as string
+    return this.#readField('string') as string
   }
 
   /** Returns a copy of the field's bytes. */
   bytes(): Buffer {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!(value instanceof Uint8Array)) throw new BadMessage('a field is not a byte array')
     return Buffer.from(value)
   }
 
   list(): readonly unknown[] {
-    const value = this.#values[this.#at++]
+    const value = this.#values[this.#fieldIndex++]
     if (!Array.isArray(value)) throw new BadMessage('a field is not a list')
     return value
   }
@@ -233,8 +233,8 @@ class Fields {
     if (this.left !== 0) throw new BadMessage('a message has more fields than its kind')
   }
 
-  #take(type: 'boolean' | 'string'): unknown {
-    const value = this.#values[this.#at++]
+  #readField(type: 'boolean' | 'string'): unknown {
+    const value = this.#values[this.#fieldIndex++]
     if (typeof value !== type) throw new BadMessage(`a field is not a ${type}`)
     return value
   }

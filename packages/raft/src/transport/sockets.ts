@@ -1,4 +1,4 @@
-// Sockets, plain or with TLS: the only place that opens any.
+// Creates plain TCP and TLS sockets. No other module of this package opens a socket.
 import type { X509Certificate } from 'node:crypto'
 import net from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -11,7 +11,7 @@ export interface Listening {
   close(): void
 }
 
-/** How connections are made; addresses are `host:port`. */
+/** A factory for client and server sockets. Addresses are `host:port`. */
 export interface Sockets {
   dial(address: string): Socket
   /** An address without a host listens on all interfaces. */
@@ -45,10 +45,10 @@ export type TlsErrorListener = (address: string, error: NodeJS.ErrnoException) =
 export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError: TlsErrorListener = () => {}): Sockets {
   // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
-  const files = typeof credentials === 'function' ? credentials : (): TlsFiles => credentials
+  const getCredentials = typeof credentials === 'function' ? credentials : (): TlsFiles => credentials
   const rejectNonMember = (socket: TLSSocket, address: string): boolean => {
     const certificate = socket.getPeerX509Certificate()
-    const isMember = certificate !== undefined && (files().isMember?.(certificate) ?? true)
+    const isMember = certificate !== undefined && (getCredentials().isMember?.(certificate) ?? true)
     if (isMember) return false
     const error = new Error('the certificate does not belong to a cluster member')
     onTlsError(address, error)
@@ -57,29 +57,29 @@ export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError:
   }
   return {
     dial(address) {
-      const own = files()
+      const clientCredentials = getCredentials()
       // `isMember` replaces host name verification.
-      const byMember = own.isMember !== undefined && { checkServerIdentity: () => undefined }
-      const socket = tls.connect({ ...own, ...byMember, ...parseRemoteEndpoint(address) })
+      const skipHostnameCheck = clientCredentials.isMember !== undefined && { checkServerIdentity: () => undefined }
+      const socket = tls.connect({ ...clientCredentials, ...skipHostnameCheck, ...parseRemoteEndpoint(address) })
       socket.on('error', (error: NodeJS.ErrnoException) => {
         if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(address, error)
       })
       return socket.on('secureConnect', () => void rejectNonMember(socket, address))
     },
     listen(address, accept) {
-      let used = files()
-      const server = tls.createServer({ ...used, requestCert: true, rejectUnauthorized: true }, socket => {
+      let activeCredentials = getCredentials()
+      const server = tls.createServer({ ...activeCredentials, requestCert: true, rejectUnauthorized: true }, socket => {
         if (!rejectNonMember(socket, socket.remoteAddress ?? '')) accept(socket)
       })
       // A socket no longer has its remote address after a failed TLS handshake, so remember the latest one.
-      let latest = ''
+      let lastRemoteAddress = ''
       server.prependListener('connection', (socket: Socket) => {
-        latest = socket.remoteAddress ?? ''
-        const next = files()
-        if (next.cert !== used.cert) server.setSecureContext(next)
-        used = next
+        lastRemoteAddress = socket.remoteAddress ?? ''
+        const newCredentials = getCredentials()
+        if (newCredentials.cert !== activeCredentials.cert) server.setSecureContext(newCredentials)
+        activeCredentials = newCredentials
       })
-      server.on('tlsClientError', (error: NodeJS.ErrnoException, { remoteAddress = latest }) => {
+      server.on('tlsClientError', (error: NodeJS.ErrnoException, { remoteAddress = lastRemoteAddress }) => {
         if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(remoteAddress, error)
       })
       return listen(server, address)
@@ -95,11 +95,11 @@ function listen(server: net.Server, address: string): Promise<Listening> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ port, ...(host !== '' && { host }) }, () => {
-      const bound = server.address() as net.AddressInfo
+      const boundAddress = server.address() as net.AddressInfo
       server.off('error', reject)
       // Ignore accept errors: running out of file descriptors is temporary.
       server.on('error', () => {})
-      resolve({ address: `${host}:${bound.port}`, close: () => void server.close() })
+      resolve({ address: `${host}:${boundAddress.port}`, close: () => void server.close() })
     })
   })
 }
@@ -130,8 +130,8 @@ function parseEndpoint(address: string): Endpoint {
 
 /** Parses `host:port`, or returns null. The brackets around an IPv6 host are optional. */
 function parse(address: string): Endpoint | null {
-  const at = address.lastIndexOf(':')
-  const port = Number(address.slice(at + 1))
-  const host = address.slice(0, Math.max(at, 0)).replace(/^\[(.*)\]$/, '$1')
-  return at < 0 || !Number.isInteger(port) || port < 0 || port > 65_535 ? null : { host, port }
+  const colonIndex = address.lastIndexOf(':')
+  const port = Number(address.slice(colonIndex + 1))
+  const host = address.slice(0, Math.max(colonIndex, 0)).replace(/^\[(.*)\]$/, '$1')
+  return colonIndex < 0 || !Number.isInteger(port) || port < 0 || port > 65_535 ? null : { host, port }
 }

@@ -52,7 +52,7 @@ export interface TcpTransportOptions extends LinkListener {
   visited?(from: NodeId, socket: Socket): void
   /** Whether the operator has declared a node lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
-  /** A node has dialed this address for a member of its cluster, and this node is not that member. */
+  /** Called when a peer connects to this address but expects a different node or cluster. */
   misdialed?(caller: Caller): void
 }
 
@@ -73,12 +73,12 @@ export class TcpTransport {
   readonly #limits: TransportLimits
   readonly #codec = new MessageCodec()
   readonly #links = new Map<NodeId, Link>()
-  readonly #accepted = new Set<Socket>()
+  readonly #inboundSockets = new Set<Socket>()
   #members: readonly Member[] = []
   /** The peers of inbound connections. A joining node needs their addresses to respond to a leader it does not know. */
   readonly #inboundPeers = new Map<Socket, Member>()
   #address = ''
-  #listening: Listening | null = null
+  #server: Listening | null = null
   #keepaliveTimer: Timer | null = null
   /** The number of messages that could not be sent. */
   lostCount = 0
@@ -93,11 +93,11 @@ export class TcpTransport {
    * address is in use.
    */
   async listen(address: string): Promise<string> {
-    this.#listening = await this.#options.sockets.listen(address, socket => this.#accept(socket))
+    this.#server = await this.#options.sockets.listen(address, socket => this.#accept(socket))
     this.#sendKeepalives()
-    const { advertised = this.#listening.address } = this.#options
-    const bound = this.#listening.address.slice(this.#listening.address.lastIndexOf(':'))
-    this.#address = advertised.replace(/:0$/, bound)
+    const { advertised = this.#server.address } = this.#options
+    const portSuffix = this.#server.address.slice(this.#server.address.lastIndexOf(':'))
+    this.#address = advertised.replace(/:0$/, portSuffix)
     // Reconnect, because earlier handshakes did not include the advertised address.
     for (const link of this.#links.values()) link.close()
     this.#links.clear()
@@ -111,15 +111,15 @@ export class TcpTransport {
     for (const [socket, { id }] of this.#inboundPeers) if (this.#options.isLost?.(id) === true) socket.destroy()
     // The address in a peer's handshake overrides the one in the membership, which may be outdated. Invalid addresses
     // are skipped: a peer that is not listening yet has none, and bad input must not crash this process.
-    const reachable = [...members, ...this.#inboundPeers.values()].filter(({ address }) => isRemote(address))
-    const addresses = new Map(reachable.map(({ id, address }) => [id, address]))
+    const addressablePeers = [...members, ...this.#inboundPeers.values()].filter(({ address }) => isRemote(address))
+    const addresses = new Map(addressablePeers.map(({ id, address }) => [id, address]))
     addresses.delete(this.#options.id)
     for (const [id, link] of this.#links) {
       if (addresses.get(id) === link.address) continue
       link.close()
       this.#links.delete(id)
     }
-    for (const [id, address] of addresses) if (!this.#links.has(id)) this.#links.set(id, this.#link(id, address))
+    for (const [id, address] of addresses) if (!this.#links.has(id)) this.#links.set(id, this.#createLink(id, address))
   }
 
   /** Whether the first attempt to connect to some member is still in progress. */
@@ -163,15 +163,15 @@ export class TcpTransport {
 
   /** Stops accepting connections, and keeps the existing ones. */
   stopListening(): void {
-    this.#listening?.close()
-    this.#listening = null
+    this.#server?.close()
+    this.#server = null
   }
 
   close(): void {
     this.#keepaliveTimer?.cancel()
-    this.#listening?.close()
+    this.#server?.close()
     for (const link of this.#links.values()) link.close()
-    for (const socket of this.#accepted) socket.destroy()
+    for (const socket of this.#inboundSockets) socket.destroy()
   }
 
   #handshakeRequest(to: NodeId | null): HandshakeRequest {
@@ -179,7 +179,7 @@ export class TcpTransport {
     return { protocol: 'streambus-raft', version: WIRE_VERSION, cluster, from, address: this.#address, to, incarnation }
   }
 
-  #link(id: NodeId, address: string): Link {
+  #createLink(id: NodeId, address: string): Link {
     const { clock, sockets } = this.#options
     const { queuedBytesMax } = this.#limits
     const request = this.#handshakeRequest(id)
@@ -187,20 +187,20 @@ export class TcpTransport {
   }
 
   #accept(socket: Socket): void {
-    if (this.#accepted.size >= this.#limits.connectionsMax) {
+    if (this.#inboundSockets.size >= this.#limits.connectionsMax) {
       socket.destroy()
       return
     }
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     let from: NodeId | null = null
-    this.#accepted.add(socket)
+    this.#inboundSockets.add(socket)
     socket.setNoDelay(true)
     socket.on('error', () => {})
     const onClose = (): void => {
-      this.#accepted.delete(socket)
+      this.#inboundSockets.delete(socket)
       if (this.#inboundPeers.delete(socket)) this.setMembers(this.#members)
     }
-    const received = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       // Ignore data that follows a rejected handshake.
       if (socket.writableEnded) return
       try {
@@ -215,8 +215,8 @@ export class TcpTransport {
           from = request.from
           reader.bytesMax = this.#limits.frameBytesMax
           if (request.isForProgram !== true) continue
-          socket.off('data', received).off('close', onClose).setTimeout(0)
-          this.#accepted.delete(socket)
+          socket.off('data', onData).off('close', onClose).setTimeout(0)
+          this.#inboundSockets.delete(socket)
           const { visited = () => socket.destroy() } = this.#options
           visited(from, socket)
           return
@@ -228,7 +228,7 @@ export class TcpTransport {
     }
     // The timeout applies only to the handshake. An idle member keeps its connection.
     socket.setTimeout(IDLE_TIMEOUT_MS, () => from === null && socket.destroy())
-    socket.on('close', onClose).on('data', received)
+    socket.on('close', onClose).on('data', onData)
   }
 
   /** Responds to a handshake request. Returns the request, or null if it was rejected. */
@@ -249,8 +249,8 @@ export class TcpTransport {
     if (refusal !== null) {
       socket.end()
       const { to, address } = request
-      const isForOther = refusal === 'another cluster' || refusal === 'another node'
-      if (isForOther && to !== null && isRemote(address))
+      const isMisaddressed = refusal === 'another cluster' || refusal === 'another node'
+      if (isMisaddressed && to !== null && isRemote(address))
         this.#options.misdialed?.({ cluster: request.cluster, address, to })
       return null
     }
@@ -286,9 +286,9 @@ export class TcpTransport {
   }
 
   #sendKeepalives(): void {
-    const empty = frame(new Uint8Array(0))
+    const keepaliveFrame = frame(new Uint8Array(0))
     // Only peers that completed the handshake get keepalives, because the first frame must be the handshake response.
-    for (const socket of this.#inboundPeers.keys()) if (socket.writableLength === 0) socket.write(empty)
+    for (const socket of this.#inboundPeers.keys()) if (socket.writableLength === 0) socket.write(keepaliveFrame)
     this.#keepaliveTimer = this.#options.clock.after(KEEPALIVE_MS, () => this.#sendKeepalives())
   }
 

@@ -31,7 +31,7 @@ export class AvroWriter {
   readonly #path: (string | number)[] = []
   readonly #warn: (text: string) => void
   readonly #hasBareUnions: boolean
-  /** In a default, a union does not name its branch and a string is never a decimal number. */
+  /** True while encoding a default value, in which a union does not name its branch and a string is never a decimal. */
   #isDefault = false
 
   constructor(warn: (text: string) => void, hasBareUnions = false) {
@@ -39,10 +39,10 @@ export class AvroWriter {
     this.#warn = text => void (this.#isDefault || warn(this.#withPath(text)))
   }
 
-  /** Throws an error that names the field. */
+  /** Encodes `value`. If it does not match `type`, throws an error with the path of the invalid field. */
   encode(type: AvroType, value: Json): Buffer {
     try {
-      this.#value(type, value)
+      this.#writeValue(type, value)
     } catch (error) {
       throw new Error(this.#withPath((error as Error).message), { cause: error })
     }
@@ -53,7 +53,7 @@ export class AvroWriter {
     return this.#path.length === 0 ? text : `${this.#path.slice(0, 50).join('.')}: ${text}`
   }
 
-  #value(type: AvroType, value: Json): void {
+  #writeValue(type: AvroType, value: Json): void {
     switch (type.kind) {
       case 'null':
         return value === null ? undefined : invalid(type.kind, value)
@@ -63,94 +63,97 @@ export class AvroWriter {
         )
       case 'int':
       case 'long':
-        return this.#long(integerOf(type, value))
+        return this.#writeLong(integerOf(type, value))
       case 'float':
       case 'double':
-        return this.#float(
+        return this.#writeFloat(
           type.kind,
           this.#isDefault && typeof value === 'string' && decimalOf(value) ? parseJson(String(Number(value))) : value
         )
       case 'string':
-        return this.#lengthPrefixed(
+        return this.#writeLengthPrefixed(
           Buffer.from(typeof value === 'string' ? wellFormed(value) : invalid(type.kind, value))
         )
       case 'bytes':
-        return this.#lengthPrefixed(this.#bytes(type, value))
+        return this.#writeLengthPrefixed(this.#toBytes(type, value))
       case 'fixed': {
-        const bytes = this.#bytes(type, value)
+        const bytes = this.#toBytes(type, value)
         if (bytes.length !== type.size)
           throw new Error(`${branchName(type)} has ${type.size} bytes, not ${bytes.length}`)
         return void this.#chunks.push(bytes)
       }
       case 'enum': {
         const index = type.symbols.indexOf(value as string)
-        return this.#long(index >= 0 ? index : invalid(branchName(type), value))
+        return this.#writeLong(index >= 0 ? index : invalid(branchName(type), value))
       }
       case 'array':
-        return this.#block(type.items, isArray(value) ? [...value.entries()] : invalid(type.kind, value))
+        return this.#writeBlock(type.items, isArray(value) ? [...value.entries()] : invalid(type.kind, value))
       case 'map':
-        return this.#block(type.values, isObject(value) ? Object.entries(value) : invalid(type.kind, value))
+        return this.#writeBlock(type.values, isObject(value) ? Object.entries(value) : invalid(type.kind, value))
       case 'record':
-        return this.#record(type, value)
+        return this.#writeRecord(type, value)
       case 'union':
-        return this.#union(type, value)
+        return this.#writeUnion(type, value)
     }
   }
 
-  #record(type: AvroRecord, value: Json): void {
+  #writeRecord(type: AvroRecord, value: Json): void {
     if (!isObject(value)) return invalid(branchName(type), value)
     const names = new Set(type.fields.map(({ name }) => name))
-    const unknown = this.#isDefault ? undefined : Object.keys(value).find(name => !names.has(name))
-    if (unknown !== undefined) throw new Error(`${branchName(type)} has no field ${unknown}`)
+    const unknownField = this.#isDefault ? undefined : Object.keys(value).find(name => !names.has(name))
+    if (unknownField !== undefined) throw new Error(`${branchName(type)} has no field ${unknownField}`)
     const wasDefault = this.#isDefault
-    for (const { name, type: inner, defaultValue } of type.fields) {
+    for (const { name, type: fieldType, defaultValue } of type.fields) {
       const fieldValue = member(value, name)
-      if (fieldValue === undefined && (defaultValue === undefined || !isValidDefault(inner, defaultValue))) {
+      if (fieldValue === undefined && (defaultValue === undefined || !isValidDefault(fieldType, defaultValue))) {
         throw new Error(`${branchName(type)} needs the field ${name}`)
       }
       this.#isDefault = wasDefault || fieldValue === undefined
-      this.#within(name, inner, fieldValue === undefined ? (defaultValue as Json) : fieldValue)
+      this.#writeNested(name, fieldType, fieldValue === undefined ? (defaultValue as Json) : fieldValue)
     }
     this.#isDefault = wasDefault
   }
 
-  #union({ branches }: AvroUnion, value: Json): void {
-    const write = (index: number, inner: Json): void => {
+  #writeUnion({ branches }: AvroUnion, value: Json): void {
+    const write = (index: number, branchValue: Json): void => {
       const branch = branches[index]
       if (branch === undefined) {
         const names = branches.map(branchName).join(', ')
         throw new Error(`invalid union: ${writeJson(value).slice(0, 200)}; write {"TYPE": value} with one of ${names}`)
       }
-      this.#long(index)
-      this.#value(branch, inner)
+      this.#writeLong(index)
+      this.#writeValue(branch, branchValue)
     }
     if (this.#isDefault || value === null)
       return write(
         branches.findIndex(branch => isValidDefault(branch, value)),
         value
       )
-    if (this.#hasBareUnions && this.#bareUnion(branches, value)) return
+    if (this.#hasBareUnions && this.#tryWriteBareUnion(branches, value)) return
     if (isObject(value)) {
-      const [[name, inner] = ['', null], ...more] = Object.entries(value)
-      return write(more.length > 0 ? -1 : branches.findIndex(branch => branchName(branch) === name), inner)
+      const [[name, branchValue] = ['', null], ...extraEntries] = Object.entries(value)
+      return write(
+        extraEntries.length > 0 ? -1 : branches.findIndex(branch => branchName(branch) === name),
+        branchValue
+      )
     }
     // A bare value is unambiguous where the only other branch is null.
-    const [only, ...others] = branches.filter(({ kind }) => kind !== 'null')
-    write(only === undefined || others.length > 0 ? -1 : branches.indexOf(only), value)
+    const [firstBranch, ...otherBranches] = branches.filter(({ kind }) => kind !== 'null')
+    write(firstBranch === undefined || otherBranches.length > 0 ? -1 : branches.indexOf(firstBranch), value)
   }
 
   /**
    * Writes the first branch that accepts the value. Returns false if no branch does; the value may still name its
    * branch.
    */
-  #bareUnion(branches: readonly AvroType[], value: Json): boolean {
+  #tryWriteBareUnion(branches: readonly AvroType[], value: Json): boolean {
     const [chunkCount, depth] = [this.#chunks.length, this.#path.length]
     const candidates = branches.filter(({ kind }) => kind !== 'null')
     const isNamed = isObject(value) && branches.some(branch => Object.keys(value).join() === branchName(branch))
     for (const branch of candidates) {
       try {
-        this.#long(branches.indexOf(branch))
-        this.#value(branch, value)
+        this.#writeLong(branches.indexOf(branch))
+        this.#writeValue(branch, value)
         return true
       } catch (error) {
         // The error of the only candidate names the field that is wrong.
@@ -163,56 +166,56 @@ export class AvroWriter {
     return false
   }
 
-  #bytes(type: AvroPrimitive | AvroFixed, value: Json): Buffer {
-    const logical = this.#isDefault ? null : logicalTypeOf(type)
+  #toBytes(type: AvroPrimitive | AvroFixed, value: Json): Buffer {
+    const logicalType = this.#isDefault ? null : logicalTypeOf(type)
     const isText = typeof value === 'string'
-    if (logical?.kind === 'decimal' && (!isText || looksLikeNumber(value))) {
-      return decimalBytes(value, logical, type.kind === 'fixed' ? type.size : undefined)
+    if (logicalType?.kind === 'decimal' && (!isText || looksLikeNumber(value))) {
+      return decimalBytes(value, logicalType, type.kind === 'fixed' ? type.size : undefined)
     }
     if (!isText) return invalid(branchName(type), value)
-    if (logical?.kind === 'uuid' && UUID.test(value)) return Buffer.from(value.replaceAll('-', ''), 'hex')
+    if (logicalType?.kind === 'uuid' && UUID.test(value)) return Buffer.from(value.replaceAll('-', ''), 'hex')
     const bytes = Buffer.from(value, 'latin1')
     if (bytes.toString('latin1') !== value)
       throw new Error(`invalid bytes: ${writeJson(value)}; each character is one byte, at most \\u00ff`)
     const decimalNote =
-      logical?.kind === 'decimal' ? `, which is ${decimalText(fromTwosComplement(bytes), logical.scale)}` : ''
-    if (logical !== null && isPrintableText(value))
+      logicalType?.kind === 'decimal' ? `, which is ${decimalText(fromTwosComplement(bytes), logicalType.scale)}` : ''
+    if (logicalType !== null && isPrintableText(value))
       this.#warn(`${writeJson(value)} is written as raw bytes${decimalNote}`)
     return bytes
   }
 
-  #float(name: 'float' | 'double', value: Json): void {
+  #writeFloat(name: 'float' | 'double', value: Json): void {
     const bytes = Buffer.alloc(name === 'float' ? 4 : 8)
     const number = floatingNumber(value, { name, bits: name === 'float' ? 32 : 64 }, this.#warn)
     bytes[name === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](number)
     this.#chunks.push(bytes)
   }
 
-  #block(type: AvroType, items: readonly (readonly [string | number, Json])[]): void {
-    if (items.length > 0) this.#long(items.length)
+  #writeBlock(type: AvroType, items: readonly (readonly [string | number, Json])[]): void {
+    if (items.length > 0) this.#writeLong(items.length)
     for (const [key, item] of items) {
-      if (typeof key === 'string') this.#lengthPrefixed(Buffer.from(wellFormed(key)))
-      this.#within(key, type, item)
+      if (typeof key === 'string') this.#writeLengthPrefixed(Buffer.from(wellFormed(key)))
+      this.#writeNested(key, type, item)
     }
-    this.#long(0)
+    this.#writeLong(0)
   }
 
-  #within(key: string | number, type: AvroType, value: Json): void {
+  #writeNested(key: string | number, type: AvroType, value: Json): void {
     this.#path.push(key)
-    this.#value(type, value)
+    this.#writeValue(type, value)
     this.#path.pop()
   }
 
-  #lengthPrefixed(bytes: Buffer): void {
-    this.#long(bytes.length)
+  #writeLengthPrefixed(bytes: Buffer): void {
+    this.#writeLong(bytes.length)
     this.#chunks.push(bytes)
   }
 
-  #long(value: bigint | number): void {
+  #writeLong(value: bigint | number): void {
     const bytes: number[] = []
-    let rest = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n)
-    for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80)
-    this.#chunks.push(Uint8Array.of(...bytes, Number(rest)))
+    let remainingBits = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n)
+    for (; remainingBits >= 0x80n; remainingBits >>= 7n) bytes.push(Number(remainingBits & 0x7fn) | 0x80)
+    this.#chunks.push(Uint8Array.of(...bytes, Number(remainingBits)))
   }
 }
 
@@ -222,19 +225,19 @@ function isPrintableText(text: string): boolean {
 }
 
 function integerOf(type: AvroPrimitive, value: Json): bigint {
-  const logical = typeof value === 'string' ? logicalTypeOf(type) : null
+  const logicalType = typeof value === 'string' ? logicalTypeOf(type) : null
   const number =
-    logical !== null && 'places' in logical ? parseJson(String(parseTime(value as string, logical))) : value
+    logicalType !== null && 'places' in logicalType ? parseJson(String(parseTime(value as string, logicalType))) : value
   return wholeNumber(number, { name: type.kind, bits: type.kind === 'int' ? 32 : 64, isUnsigned: false })
 }
 
 function decimalBytes(value: Json, { precision, scale }: DecimalType, size: number | undefined): Buffer {
-  const shown = writeJson(value)
+  const valueText = writeJson(value)
   const decimal = decimalOf(typeof value === 'string' ? value : (digitsOf(value) ?? ''))
-  if (decimal === null) throw new Error(`invalid decimal: ${shown}; write it as 1234.5`)
-  if (decimal.exponent < -scale) throw new Error(`${shown} has more than ${scale} decimal places`)
+  if (decimal === null) throw new Error(`invalid decimal: ${valueText}; write it as 1234.5`)
+  if (decimal.exponent < -scale) throw new Error(`${valueText} has more than ${scale} decimal places`)
   const units = scaledInteger(decimal, scale)
   const bytes = units === null || String(units).replace('-', '').length > precision ? null : twosComplement(units, size)
-  if (bytes === null) throw new Error(`${shown} does not fit decimal(${precision}, ${scale})`)
+  if (bytes === null) throw new Error(`${valueText} does not fit decimal(${precision}, ${scale})`)
   return bytes
 }

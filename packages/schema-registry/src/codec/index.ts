@@ -14,30 +14,30 @@ export type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-export function recordCodec(written: WrittenSchema, options: CodecOptions = {}): RecordCodec {
-  switch (written.schemaType) {
+export function recordCodec(writerSchema: WrittenSchema, options: CodecOptions = {}): RecordCodec {
+  switch (writerSchema.schemaType) {
     case 'AVRO':
-      return avroCodec(written, options)
+      return avroCodec(writerSchema, options)
     case 'JSON':
-      return jsonCodec(written)
+      return jsonCodec(writerSchema)
     case 'PROTOBUF':
-      return protobufCodec(written, options)
+      return protobufCodec(writerSchema, options)
   }
 }
 
 function jsonCodec({ schema, references }: WrittenSchema): RecordCodec {
-  const parsed = jsonFormat().parse(schema, references, false)
+  const parsedSchema = jsonFormat().parse(schema, references, false)
   return {
-    decode: payload => oneLine(UTF8.decode(payload)),
+    decode: payload => compactJson(UTF8.decode(payload)),
     encode(json) {
-      const payload = Buffer.from(oneLine(json))
-      parsed.checkPayload(payload)
+      const payload = Buffer.from(compactJson(json))
+      parsedSchema.checkPayload(payload)
       return payload
     }
   }
 }
 
-function oneLine(json: string): string {
+function compactJson(json: string): string {
   return writeJson(parseRecordJson(json))
 }
 
@@ -70,17 +70,17 @@ export async function writtenSchema(
   root: RegisteredSchema,
   get: (path: string) => Promise<RegisteredSchema>
 ): Promise<WrittenSchema> {
-  const texts = new Map<string, string>()
+  const schemasByName = new Map<string, string>()
   const resolve = async ({ references = [], subject: parent = '' }: RegisteredSchema): Promise<void> => {
     for (const { name, subject, version } of references) {
-      if (texts.has(name)) continue
+      if (schemasByName.has(name)) continue
       // A reference is in the context of its referrer.
-      const full = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(parent)?.[0] ?? ''}${subject}`
-      const schema = await get(`/subjects/${encodeURIComponent(full)}/versions/${version}`)
+      const qualifiedSubject = subject.startsWith(':.') ? subject : `${/^:\.[^:]*:/.exec(parent)?.[0] ?? ''}${subject}`
+      const schema = await get(`/subjects/${encodeURIComponent(qualifiedSubject)}/versions/${version}`)
       await resolve(schema)
-      texts.set(name, schema.schema)
+      schemasByName.set(name, schema.schema)
     }
   }
   await resolve(root)
-  return { schemaType: root.schemaType ?? 'AVRO', schema: root.schema, references: texts }
+  return { schemaType: root.schemaType ?? 'AVRO', schema: root.schema, references: schemasByName }
 }

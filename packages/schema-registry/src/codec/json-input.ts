@@ -8,14 +8,14 @@ const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
 
 export function parseRecordJson(text: string): Json {
   const value = parseJson(text)
-  const open: Set<string>[] = []
-  for (const [token, quoted, colon] of text.matchAll(TOKEN)) {
-    if (token === '{') open.push(new Set())
-    else if (token === '}') open.pop()
+  const keySetStack: Set<string>[] = []
+  for (const [token, quotedKey, colon] of text.matchAll(TOKEN)) {
+    if (token === '{') keySetStack.push(new Set())
+    else if (token === '}') keySetStack.pop()
     else if (colon !== undefined) {
-      const name = JSON.parse(quoted ?? '') as string
-      if (open.at(-1)?.has(name) === true) throw new Error(`an object has ${quoted} twice`)
-      open.at(-1)?.add(name)
+      const name = JSON.parse(quotedKey ?? '') as string
+      if (keySetStack.at(-1)?.has(name) === true) throw new Error(`an object has ${quotedKey} twice`)
+      keySetStack.at(-1)?.add(name)
     }
   }
   return value
@@ -31,13 +31,13 @@ interface NumberType {
   readonly bits: 32 | 64
 }
 
-const SPECIAL: readonly Json[] = ['NaN', 'Infinity', '-Infinity']
+const NON_FINITE_NAMES: readonly Json[] = ['NaN', 'Infinity', '-Infinity']
 
 export function invalid(name: string, value: Json): never {
   throw new Error(`invalid "${name}": ${writeJson(value).slice(0, 200)}`)
 }
 
-/** `5.0` and `1e3` are whole numbers, too. */
+/** Converts a JSON number to an integer of the given type, or throws. Also accepts forms such as `5.0` and `1e3`. */
 export function wholeNumber(
   value: Json,
   { name, bits, isUnsigned }: NumberType & { readonly isUnsigned: boolean }
@@ -49,17 +49,17 @@ export function wholeNumber(
 }
 
 export function floatingNumber(value: Json, { name, bits }: NumberType, warn: (text: string) => void): number {
-  if (SPECIAL.includes(value)) return Number(value)
+  if (NON_FINITE_NAMES.includes(value)) return Number(value)
   const digits = digitsOf(value) ?? ''
-  const written = decimalOf(digits) ?? invalid(name, value)
-  const stored = bits === 32 ? Math.fround(Number(digits)) : Number(digits)
-  if (!Number.isFinite(stored)) return invalid(name, value)
-  const shown = bits === 32 ? shortestFloat(stored) : stored
-  // Printers differ in how many digits they give a float: any correct rounding of the stored value is the same number.
-  const places = Math.min(String(written.units).replace('-', '').length, 100)
-  const isSame = [String(shown), stored.toPrecision(places)].some(
-    text => compareDecimals(decimalOf(text) ?? written, written) === 0
+  const inputDecimal = decimalOf(digits) ?? invalid(name, value)
+  const storedValue = bits === 32 ? Math.fround(Number(digits)) : Number(digits)
+  if (!Number.isFinite(storedValue)) return invalid(name, value)
+  const displayValue = bits === 32 ? shortestFloat(storedValue) : storedValue
+  // JSON serializers print floats with varying precision, so accept any correct rounding of the stored value.
+  const significantDigits = Math.min(String(inputDecimal.units).replace('-', '').length, 100)
+  const isSame = [String(displayValue), storedValue.toPrecision(significantDigits)].some(
+    text => compareDecimals(decimalOf(text) ?? inputDecimal, inputDecimal) === 0
   )
-  if (!isSame) warn(`${digits} is rounded to ${shown}, the nearest ${bits}-bit floating-point number`)
-  return stored
+  if (!isSame) warn(`${digits} is rounded to ${displayValue}, the nearest ${bits}-bit floating-point number`)
+  return storedValue
 }

@@ -1,4 +1,5 @@
-// JSON → a Protobuf message. Accepts ProtoJSON, and well-known types also as fields, which `consume` prints.
+// Converts JSON to a Protobuf message. Accepts ProtoJSON, and also well-known types written as ordinary messages, as
+// `streambus consume` prints them.
 import {
   create,
   type DescField,
@@ -18,9 +19,9 @@ import { floatingNumber, invalid, wellFormed, wholeNumber } from './json-input.t
 import { ANY, AS_STRING, keysOf, packedType } from './protobuf-output.ts'
 import { namesOf } from './protobuf-registry.ts'
 
-const WRAPPER = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes)Value$/
-const VALUE = 'google.protobuf.Value'
-const DYNAMIC = /^google\.protobuf\.(Struct|Value|ListValue)$/
+const WRAPPER_TYPES = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes)Value$/
+const VALUE_TYPE_NAME = 'google.protobuf.Value'
+const DYNAMIC_TYPES = /^google\.protobuf\.(Struct|Value|ListValue)$/
 const BASE64 = /^(?:[\w+/-]{4})*(?:[\w+/-]{2}(?:==)?|[\w+/-]{3}=?)?$/
 const DURATION = /^-?\d+(\.\d{1,9})?s$/
 const NUMERAL = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/
@@ -37,18 +38,18 @@ export class MessageReader {
 
   /** Throws if the value does not match the type. */
   encode(type: DescMessage, value: Json): Uint8Array {
-    return toBinary(type, this.#message(type, value).message)
+    return toBinary(type, this.#readMessage(type, value).message)
   }
 
-  #message(type: DescMessage, value: Json): ReflectMessage {
-    if (DYNAMIC.test(type.typeName)) return this.#dynamic(type, value)
+  #readMessage(type: DescMessage, value: Json): ReflectMessage {
+    if (DYNAMIC_TYPES.test(type.typeName)) return this.#readDynamic(type, value)
     if (isObject(value))
-      return this.#object(type, type.typeName === ANY && '@type' in value ? this.#packed(value) : value)
-    if (WRAPPER.test(type.typeName)) return this.#object(type, { value })
+      return this.#readObject(type, type.typeName === ANY && '@type' in value ? this.#packAny(value) : value)
+    if (WRAPPER_TYPES.test(type.typeName)) return this.#readObject(type, { value })
     const fields = typeof value === 'string' || digitsOf(value) !== null ? logicalFields(type.typeName, value) : null
-    if (fields !== null) return this.#object(type, fields)
+    if (fields !== null) return this.#readObject(type, fields)
     if (!AS_STRING.test(type.typeName) || typeof value !== 'string') return invalid(type.name, value)
-    // The library ignores what follows the first `s`.
+    // Validate the format here, because @bufbuild/protobuf ignores any text after the first `s`.
     if (type.name === 'Duration' && !DURATION.test(value)) {
       throw new Error(`invalid Duration: ${JSON.stringify(value)}; write it as 90.5s, with at most 9 decimal places`)
     }
@@ -58,43 +59,43 @@ export class MessageReader {
   /**
    * Converts free-form JSON to a Struct, Value or ListValue. An object in the type's field form is read as a message.
    */
-  #dynamic(type: DescMessage, value: Json): ReflectMessage {
-    if (isObject(value) && isFieldForm(type.name, value)) return this.#object(type, value)
+  #readDynamic(type: DescMessage, value: Json): ReflectMessage {
+    if (isObject(value) && isFieldForm(type.name, value)) return this.#readObject(type, value)
     const fields = valueFields(value)
-    const own = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
-    return isObject(own) ? this.#object(type, own) : invalid(type.name, value)
+    const messageFields = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
+    return isObject(messageFields) ? this.#readObject(type, messageFields) : invalid(type.name, value)
   }
 
-  #packed({ '@type': typeUrl = null, ...fields }: JsonObject): JsonObject {
+  #packAny({ '@type': typeUrl = null, ...fields }: JsonObject): JsonObject {
     const type = typeof typeUrl === 'string' ? packedType(this.#registry, typeUrl) : undefined
     if (type === undefined) {
       throw new Error(
         `the schema does not define ${JSON.stringify(typeUrl)}; write this Any as {"typeUrl": …, "value": BASE64}`
       )
     }
-    const isWrapped = [AS_STRING, DYNAMIC].some(names => names.test(type.typeName)) || type.typeName === ANY
+    const isWrapped = [AS_STRING, DYNAMIC_TYPES].some(names => names.test(type.typeName)) || type.typeName === ANY
     const content = isWrapped && Object.keys(fields).join() === 'value' ? (fields['value'] ?? null) : fields
     return { typeUrl, value: Buffer.from(this.encode(type, content)).toString('base64') }
   }
 
-  #object(type: DescMessage, value: JsonObject): ReflectMessage {
+  #readObject(type: DescMessage, value: JsonObject): ReflectMessage {
     const message = reflect(type, create(type))
     const seenKeys = new Map<DescField | DescOneof, string>()
     for (const [key, item] of Object.entries(value)) {
       const field = this.#fieldsOf(type).get(key)
       if (field === undefined) throw new Error(`${type.name} has no field ${key}`)
-      if (item === null && !(field.fieldKind === 'message' && field.message.typeName === VALUE)) continue
-      const other = seenKeys.get(field.oneof ?? field)
-      if (other !== undefined) {
+      if (item === null && !(field.fieldKind === 'message' && field.message.typeName === VALUE_TYPE_NAME)) continue
+      const otherKey = seenKeys.get(field.oneof ?? field)
+      if (otherKey !== undefined) {
         throw new Error(
-          `${type.name} takes ${other} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
+          `${type.name} takes ${otherKey} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
         )
       }
       seenKeys.set(field.oneof ?? field, key)
       this.#set(message, field, item)
     }
-    const missing = type.fields.find(field => field.presence === Presence.LEGACY_REQUIRED && !seenKeys.has(field))
-    if (missing !== undefined) throw new Error(`${type.name} needs the field ${namesOf(missing)[0]}`)
+    const missingField = type.fields.find(field => field.presence === Presence.LEGACY_REQUIRED && !seenKeys.has(field))
+    if (missingField !== undefined) throw new Error(`${type.name} needs the field ${namesOf(missingField)[0]}`)
     return message
   }
 
@@ -116,10 +117,10 @@ export class MessageReader {
 
   #item(field: DescField, value: Json): unknown {
     const [name] = namesOf(field)
-    if (field.message !== undefined) return this.#message(field.message, value)
+    if (field.message !== undefined) return this.#readMessage(field.message, value)
     if (field.enum === undefined) return this.#scalar(name, field.scalar, value)
-    const known = field.enum.values.find(each => each.name === value || each.number === value)
-    if (known !== undefined) return known.number
+    const enumValue = field.enum.values.find(candidate => candidate.name === value || candidate.number === value)
+    if (enumValue !== undefined) return enumValue.number
     return field.enum.open && typeof value === 'number'
       ? this.#scalar(name, ScalarType.INT32, value)
       : invalid(name, value)
@@ -138,16 +139,21 @@ export class MessageReader {
       )
     }
     const bits = ScalarType[type].endsWith('64') ? 64 : 32
-    const whole = wholeNumber(number, { name, bits, isUnsigned: /^[UF]/.test(ScalarType[type]) })
-    return bits === 64 ? whole : Number(whole)
+    const integer = wholeNumber(number, { name, bits, isUnsigned: /^[UF]/.test(ScalarType[type]) })
+    return bits === 64 ? integer : Number(integer)
   }
 
   /** The fields by every name that they may have; the declared name has precedence. */
   #fieldsOf(type: DescMessage): ReadonlyMap<string, DescField> {
     let fields = this.#fields.get(type)
     if (fields === undefined) {
-      const named = (index: 0 | 1): [string, DescField][] => type.fields.map(field => [namesOf(field)[index], field])
-      fields = new Map([...named(1), ...[...keysOf(type)].map(([field, key]) => [key, field] as const), ...named(0)])
+      const entriesByName = (index: 0 | 1): [string, DescField][] =>
+        type.fields.map(field => [namesOf(field)[index], field])
+      fields = new Map([
+        ...entriesByName(1),
+        ...[...keysOf(type)].map(([field, key]) => [key, field] as const),
+        ...entriesByName(0)
+      ])
       this.#fields.set(type, fields)
     }
     return fields
@@ -168,10 +174,12 @@ function valueFields(value: Json): JsonObject {
 
 function isFieldForm(typeName: string, value: Json | undefined): boolean {
   if (!isObject(value)) return false
-  const [[key, inner] = [], ...more] = Object.entries(value)
-  if (key === undefined || more.length > 0) return key === undefined && typeName !== 'Value'
+  const [[key, fieldValue] = [], ...extraEntries] = Object.entries(value)
+  if (key === undefined || extraEntries.length > 0) return key === undefined && typeName !== 'Value'
   if (typeName === 'Struct')
-    return key === 'fields' && isObject(inner) && Object.values(inner).every(item => isFieldForm('Value', item))
+    return (
+      key === 'fields' && isObject(fieldValue) && Object.values(fieldValue).every(item => isFieldForm('Value', item))
+    )
   return typeName === 'ListValue' ? key === 'values' : /^(null|number|string|bool|struct|list)(Value|_value)$/.test(key)
 }
 
@@ -179,9 +187,9 @@ function isFieldForm(typeName: string, value: Json | undefined): boolean {
 function logicalFields(typeName: string, value: Json): JsonObject | null {
   const text = typeof value === 'string' ? value : (digitsOf(value) ?? '')
   if (typeName === 'google.protobuf.Timestamp') {
-    const total = parseTime(text, { kind: 'timestamp', places: 9 })
-    const nanos = ((total % 10n ** 9n) + 10n ** 9n) % 10n ** 9n
-    return { seconds: String((total - nanos) / 10n ** 9n), nanos: Number(nanos) }
+    const epochNanos = parseTime(text, { kind: 'timestamp', places: 9 })
+    const nanos = ((epochNanos % 10n ** 9n) + 10n ** 9n) % 10n ** 9n
+    return { seconds: String((epochNanos - nanos) / 10n ** 9n), nanos: Number(nanos) }
   }
   if (typeName === 'google.type.Date') {
     parseTime(text, { kind: 'date', places: 0 })

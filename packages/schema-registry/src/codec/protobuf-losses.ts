@@ -4,14 +4,14 @@ import type { DescField, DescMessage } from '@bufbuild/protobuf'
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { namesOf } from './protobuf-registry.ts'
 
-const STRUCT = 'google.protobuf.Struct'
-const VALUE = 'google.protobuf.Value'
-const NO_KIND = `a Value without a kind in a ${STRUCT} is shown as null`
+const STRUCT_TYPE_NAME = 'google.protobuf.Struct'
+const VALUE_TYPE_NAME = 'google.protobuf.Value'
+const NO_KIND_WARNING = `a Value without a kind in a ${STRUCT_TYPE_NAME} is shown as null`
 const [MAP_KEY, MAP_VALUE] = [1, 2]
 
-const FIELDS = new WeakMap<DescMessage, ReadonlyMap<number, DescField>>()
+const FIELD_CACHE = new WeakMap<DescMessage, ReadonlyMap<number, DescField>>()
 
-interface Walk {
+interface WalkContext {
   readonly warn: (text: string) => void
   readonly isInStruct: boolean
 }
@@ -20,48 +20,50 @@ export function unknownFieldsWarning(numbers: Iterable<number>, owner: string): 
   return `the schema cannot show field ${[...numbers].join(', ')} of ${owner}, which is left out`
 }
 
-/** Call it after the library has decoded `bytes`: its recursion limit then bounds this walk. */
+/** Warns about data that JSON omits. Decode `bytes` first, because only the decoder limits the recursion depth. */
 export function warnOfLosses(type: DescMessage, bytes: Uint8Array, warn: (text: string) => void): void {
   walkMessage(type, new BinaryReader(bytes), { warn, isInStruct: false })
 }
 
 /** Reads to the end of the bytes or of the group. */
-function walkMessage(type: DescMessage, reader: BinaryReader, walk: Walk): void {
-  const fields = FIELDS.get(type) ?? new Map(type.fields.map(field => [field.number, field]))
-  FIELDS.set(type, fields)
-  const unknown = new Set<number>()
+function walkMessage(type: DescMessage, reader: BinaryReader, walk: WalkContext): void {
+  const fields = FIELD_CACHE.get(type) ?? new Map(type.fields.map(field => [field.number, field]))
+  FIELD_CACHE.set(type, fields)
+  const unknownFieldNumbers = new Set<number>()
   let isEmpty = true
   while (reader.pos < reader.len) {
     const [number, wireType] = reader.tag()
     if (wireType === WireType.EndGroup) break
     const field = fields.get(number)
-    if (field === undefined) unknown.add(number)
+    if (field === undefined) unknownFieldNumbers.add(number)
     else isEmpty = false
     const isDelimited = wireType === WireType.LengthDelimited
     if (field?.fieldKind === 'map' && isDelimited) walkEntry(field, new BinaryReader(reader.bytes()), walk)
     else if (field?.message === undefined) reader.skip(wireType, number)
     else walkMessage(field.message, isDelimited ? new BinaryReader(reader.bytes()) : reader, nestedWalk(field, walk))
   }
-  if (unknown.size > 0) walk.warn(unknownFieldsWarning(unknown, type.typeName))
-  if (isEmpty && walk.isInStruct && type.typeName === VALUE) walk.warn(NO_KIND)
+  if (unknownFieldNumbers.size > 0) walk.warn(unknownFieldsWarning(unknownFieldNumbers, type.typeName))
+  if (isEmpty && walk.isInStruct && type.typeName === VALUE_TYPE_NAME) walk.warn(NO_KIND_WARNING)
 }
 
-function walkEntry(field: DescField, reader: BinaryReader, walk: Walk): void {
-  const unknown = new Set<number>()
+function walkEntry(field: DescField, reader: BinaryReader, walk: WalkContext): void {
+  const unknownFieldNumbers = new Set<number>()
   let hasValue = false
   while (reader.pos < reader.len) {
     const [number, wireType] = reader.tag()
     if (number === MAP_VALUE) hasValue = true
-    else if (number !== MAP_KEY) unknown.add(number)
+    else if (number !== MAP_KEY) unknownFieldNumbers.add(number)
     if (number !== MAP_VALUE || field.message === undefined) reader.skip(wireType, number)
     else walkMessage(field.message, new BinaryReader(reader.bytes()), nestedWalk(field, walk))
   }
   const owner = `an entry of the map ${namesOf(field)[0]} in ${field.parent.typeName}`
-  if (unknown.size > 0) walk.warn(unknownFieldsWarning(unknown, owner))
-  if (!hasValue && walk.isInStruct) walk.warn(NO_KIND)
+  if (unknownFieldNumbers.size > 0) walk.warn(unknownFieldsWarning(unknownFieldNumbers, owner))
+  if (!hasValue && walk.isInStruct) walk.warn(NO_KIND_WARNING)
 }
 
 /** The library converts a `Struct` to plain JSON in any field but that of a `Value`. */
-function nestedWalk({ message, parent }: DescField, walk: Walk): Walk {
-  return message?.typeName === STRUCT && parent.typeName !== VALUE ? { ...walk, isInStruct: true } : walk
+function nestedWalk({ message, parent }: DescField, walk: WalkContext): WalkContext {
+  return message?.typeName === STRUCT_TYPE_NAME && parent.typeName !== VALUE_TYPE_NAME
+    ? { ...walk, isInStruct: true }
+    : walk
 }

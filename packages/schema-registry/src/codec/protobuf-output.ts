@@ -22,7 +22,7 @@ export class MessagePrinter {
   readonly #registry: FileRegistry
   readonly #options: CodecOptions
   /** The warnings already reported for the current record. */
-  readonly #warned = new Set<string>()
+  readonly #reportedWarnings = new Set<string>()
 
   constructor(registry: FileRegistry, options: CodecOptions) {
     this.#registry = registry
@@ -30,7 +30,7 @@ export class MessagePrinter {
   }
 
   print(type: DescMessage, bytes: Uint8Array): string {
-    this.#warned.clear()
+    this.#reportedWarnings.clear()
     return this.#message(this.#decode(type, bytes))
   }
 
@@ -41,8 +41,8 @@ export class MessagePrinter {
   }
 
   #warn(text: string): void {
-    if (this.#warned.has(text)) return
-    this.#warned.add(text)
+    if (this.#reportedWarnings.has(text)) return
+    this.#reportedWarnings.add(text)
     this.#options.warn?.(text)
   }
 
@@ -60,9 +60,9 @@ export class MessagePrinter {
 
   #members(message: ReflectMessage): string[] {
     const { typeName } = message.desc
-    const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
+    const unknownFieldNumbers = new Set(message.getUnknown()?.map(({ no }) => no))
     // Unknown fields include the values that a closed enum does not list.
-    if (unknown.size > 0) this.#warn(unknownFieldsWarning(unknown, typeName))
+    if (unknownFieldNumbers.size > 0) this.#warn(unknownFieldsWarning(unknownFieldNumbers, typeName))
     if (typeName === ANY && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
       const type = packedType(this.#registry, typeUrl)
@@ -71,8 +71,8 @@ export class MessagePrinter {
       }
     }
     const keys = keysOf(message.desc)
-    const present = message.sortedFields.filter(field => message.isSet(field))
-    return present.map(field => `${JSON.stringify(keys.get(field))}:${this.#value(field, message.get(field))}`)
+    const presentFields = message.sortedFields.filter(field => message.isSet(field))
+    return presentFields.map(field => `${JSON.stringify(keys.get(field))}:${this.#value(field, message.get(field))}`)
   }
 
   #value(field: DescField, value: unknown): string {
@@ -94,12 +94,12 @@ export function packedType(registry: FileRegistry, typeUrl: string): DescMessage
   return registry.getMessage(typeUrl.slice(typeUrl.lastIndexOf('/') + 1))
 }
 
-const KEYS = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
+const JSON_KEY_CACHE = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
 
 /** The JSON key of each field: its name in camel case, except where two fields would then have the same key. */
 export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
-  const known = KEYS.get(type)
-  if (known !== undefined) return known
+  const cachedKeys = JSON_KEY_CACHE.get(type)
+  if (cachedKeys !== undefined) return cachedKeys
   const byKey = Map.groupBy(type.fields, field => {
     const [name] = namesOf(field)
     const group = field.message?.name ?? ''
@@ -111,6 +111,6 @@ export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
       fields.map(field => [field, fields.length > 1 ? namesOf(field)[0] : key] as const)
     )
   )
-  KEYS.set(type, keys)
+  JSON_KEY_CACHE.set(type, keys)
   return keys
 }

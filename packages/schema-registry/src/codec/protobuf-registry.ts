@@ -19,16 +19,17 @@ export function registryOf(types: ProtoTypes): FileRegistry {
     const imports = file.imports.filter(({ path }) => imported.has(path))
     const descriptor = toDescriptor({ ...file, messages, imports, extends: [], services: [] }, types, options)
     // The library's JSON for well-known types needs their field names.
-    if (file.package !== 'google.protobuf') for (const message of descriptor.messageType) prepare(message, types)
+    if (file.package !== 'google.protobuf')
+      for (const message of descriptor.messageType) renameFieldsByNumber(message, types)
     return Object.assign(descriptor, { name })
   }
 
   const files: FileDescriptorProto[] = []
-  const seen = new Set<string>()
+  const visitedFiles = new Set<string>()
   // Imports come before the files that use them.
   const add = (name: string, file: ProtoFile | undefined): void => {
-    if (file === undefined || seen.has(name)) return
-    seen.add(name)
+    if (file === undefined || visitedFiles.has(name)) return
+    visitedFiles.add(name)
     for (const { path } of file.imports) add(path, imported.get(path)?.file)
     files.push(describe(name, file))
   }
@@ -46,28 +47,28 @@ export function namesOf(field: DescField): readonly [name: string, jsonName: str
 function withExtensions(message: ProtoMessage, scope: string, types: ProtoTypes): ProtoMessage {
   const name = qualifiedName(scope, message.name)
   const { origin } = types.get(name) ?? {}
-  const extensions = types.extensionsOf(name).flatMap(({ field, scope: own }) => {
-    const found = types.find(field.type, own)
+  const extensions = types.extensionsOf(name).flatMap(({ field, scope: extensionScope }) => {
+    const fieldType = types.find(field.type, extensionScope)
     if (
       field.group !== null ||
       scope.startsWith('google.protobuf') ||
-      (found !== undefined && origin !== '' && found.origin !== origin)
+      (fieldType !== undefined && origin !== '' && fieldType.origin !== origin)
     )
       return []
     return [
       {
         ...field,
-        name: `.${qualifiedName(own, field.name)}`,
-        type: found === undefined ? field.type : `.${found.fullName}`
+        name: `.${qualifiedName(extensionScope, field.name)}`,
+        type: fieldType === undefined ? field.type : `.${fieldType.fullName}`
       }
     ]
   })
-  const messages = message.messages.map(inner => withExtensions(inner, name, types))
+  const messages = message.messages.map(nestedMessage => withExtensions(nestedMessage, name, types))
   return { ...message, fields: [...message.fields, ...extensions], extends: [], messages }
 }
 
-/** The library keeps `foo_bar` and `fooBar` in one property, so fields are named by number. */
-function prepare(message: DescriptorProto, types: ProtoTypes): void {
+/** Names fields by number, because @bufbuild/protobuf would store `foo_bar` and `fooBar` in the same property. */
+function renameFieldsByNumber(message: DescriptorProto, types: ProtoTypes): void {
   for (const field of message.field) {
     if (
       field.type === Type.MESSAGE &&
@@ -82,5 +83,5 @@ function prepare(message: DescriptorProto, types: ProtoTypes): void {
     field.name = `f${field.number}`
   }
   for (const oneOf of message.oneofDecl) oneOf.name = `o_${oneOf.name}`
-  for (const inner of message.nestedType) prepare(inner, types)
+  for (const nestedMessage of message.nestedType) renameFieldsByNumber(nestedMessage, types)
 }

@@ -21,33 +21,33 @@ export function protobufCodec({ schema, references }: WrittenSchema, options: Co
   return {
     decode(payload) {
       const reader = new PayloadReader(payload)
-      const found = readIndexes(types, reader)
+      const type = readIndexes(types, reader)
       const bytes = payload.subarray(reader.position)
-      checkMessage(found, reader)
-      if (found.isAmbiguous) {
-        warn(`read as ${found.fullName}; a serializer that counts map entries as nested messages means an earlier one`)
+      checkMessage(type, reader)
+      if (type.isAmbiguous) {
+        warn(`read as ${type.fullName}; a serializer that counts map entries as nested messages means an earlier one`)
       }
-      return printer.print(registry.getMessage(found.fullName) as DescMessage, bytes)
+      return printer.print(registry.getMessage(type.fullName) as DescMessage, bytes)
     },
     encode(json) {
-      const { fullName, prefix } = locate(types, message)
+      const { fullName, prefix } = locateMessage(types, message)
       return Buffer.concat([prefix, input.encode(registry.getMessage(fullName) as DescMessage, parseRecordJson(json))])
     }
   }
 }
 
-/** `name` is with or without the package; the default is the first message of the file. */
-function locate({ file }: ProtoTypes, name = file.messages[0]?.name): { fullName: string; prefix: Uint8Array } {
+/** Returns a message's full name and encoded message indexes. `name` may omit the package. */
+function locateMessage({ file }: ProtoTypes, name = file.messages[0]?.name): { fullName: string; prefix: Uint8Array } {
   if (name === undefined) throw new Error('the schema has no message')
-  const local = name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name
+  const localName = name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name
   let candidates: readonly ProtoMessage[] = file.messages
-  const indexes = local.split('.').map(part => {
-    const index = candidates.findIndex(each => each.name === part)
+  const indexes = localName.split('.').map(part => {
+    const index = candidates.findIndex(candidate => candidate.name === part)
     if (index < 0) throw new Error(`the schema has no message ${name}`)
     candidates = candidates[index]?.messages ?? []
     return index
   })
   const writer = new BinaryWriter()
   for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
-  return { fullName: qualifiedName(file.package, local), prefix: writer.finish() }
+  return { fullName: qualifiedName(file.package, localName), prefix: writer.finish() }
 }

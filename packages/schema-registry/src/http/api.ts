@@ -20,7 +20,7 @@ import { subjectRoutes } from './subjects.ts'
 export class RegistryApi {
   readonly #routes: readonly { readonly route: RegistryRoute; readonly segments: readonly string[] }[]
   readonly #registry: RouteContext['registry']
-  readonly #onBug: (error: Error) => void
+  readonly #onUnexpectedError: (error: Error) => void
 
   /** `onBug` is called for unexpected errors. */
   constructor(context: RouteContext, onBug: (error: Error) => void) {
@@ -28,7 +28,7 @@ export class RegistryApi {
       .flatMap(routes => routes(context))
       .map(route => ({ route, segments: segmentsOf(route.path) }))
     this.#registry = context.registry
-    this.#onBug = onBug
+    this.#onUnexpectedError = onBug
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
@@ -36,11 +36,11 @@ export class RegistryApi {
     let route = 'unmatched'
     try {
       const { path, query } = withoutContext(request)
-      const found = this.#find(request.method, path)
-      route = found.route.path
-      const call = new RouteRequest(found.params, { ...request, query })
-      if (request.rights !== undefined) authorize(found.route, call, await this.#registry.state())
-      const body = await found.route.handle(call)
+      const match = this.#findRoute(request.method, path)
+      route = match.route.path
+      const call = new RouteRequest(match.params, { ...request, query })
+      if (request.rights !== undefined) authorize(match.route, call, await this.#registry.state())
+      const body = await match.route.handle(call)
       return { status: body === null ? 204 : 200, contentType, text: textOf(body), route }
     } catch (error) {
       const { status, code, message } = this.#errorOf(error as Error)
@@ -50,23 +50,23 @@ export class RegistryApi {
 
   #errorOf(error: Error): RegistryError {
     if (error instanceof RegistryError) return error
-    this.#onBug(error)
+    this.#onUnexpectedError(error)
     return new RegistryError(500, 'internal error in the schema registry; see the broker log')
   }
 
-  #find(
+  #findRoute(
     method: string,
     path: readonly string[]
   ): { readonly route: RegistryRoute; readonly params: readonly string[] } {
     const routeMethod = method === 'HEAD' ? 'GET' : method
-    const matching = this.#routes.filter(({ segments }) => matches(segments, path))
-    const found = matching.find(({ route }) => route.method === routeMethod)
-    if (found === undefined) {
-      throw matching.length === 0
+    const matchingRoutes = this.#routes.filter(({ segments }) => matches(segments, path))
+    const match = matchingRoutes.find(({ route }) => route.method === routeMethod)
+    if (match === undefined) {
+      throw matchingRoutes.length === 0
         ? new RegistryError(404, 'the schema registry has no such route')
         : new RegistryError(405, `this route does not support ${method}`)
     }
-    return { route: found.route, params: path.filter((_segment, index) => found.segments[index]?.startsWith(':')) }
+    return { route: match.route, params: path.filter((_segment, index) => match.segments[index]?.startsWith(':')) }
   }
 }
 
@@ -106,20 +106,20 @@ function withoutContext({ path, query }: RegistryRequest): {
   if (context === null)
     throw new RegistryError(400, `'${segments[1] ?? ''}' is not a valid context name: it contains a colon`)
   const prefix = contextPrefix(context)
-  const rest = segments.slice(2)
-  const changed = new URLSearchParams(query)
-  const qualified = (text: string): string =>
+  const routeSegments = segments.slice(2)
+  const rewrittenQuery = new URLSearchParams(query)
+  const qualify = (text: string): string =>
     text.startsWith(':.') || text.startsWith(':*:') ? text : `${prefix}${text}`
-  const [first = '', second] = rest
-  const at = first === 'compatibility' ? 2 : 1
-  if (['subjects', 'config', 'mode', 'compatibility'].includes(first) && rest.length > at)
-    rest[at] = qualified(rest[at] ?? '')
-  else if (first === 'config' || first === 'mode') rest.push(prefix)
-  if (first === 'schemas' && second === 'ids') changed.set('subject', qualified(query.get('subject') ?? ''))
-  if (rest.length === 1 && (first === 'schemas' || first === 'subjects')) {
-    changed.set('subjectPrefix', qualified(query.get('subjectPrefix') ?? ''))
+  const [first = '', second] = routeSegments
+  const subjectIndex = first === 'compatibility' ? 2 : 1
+  if (['subjects', 'config', 'mode', 'compatibility'].includes(first) && routeSegments.length > subjectIndex)
+    routeSegments[subjectIndex] = qualify(routeSegments[subjectIndex] ?? '')
+  else if (first === 'config' || first === 'mode') routeSegments.push(prefix)
+  if (first === 'schemas' && second === 'ids') rewrittenQuery.set('subject', qualify(query.get('subject') ?? ''))
+  if (routeSegments.length === 1 && (first === 'schemas' || first === 'subjects')) {
+    rewrittenQuery.set('subjectPrefix', qualify(query.get('subjectPrefix') ?? ''))
   }
-  return { path: rest.filter(segment => segment !== ''), query: changed }
+  return { path: routeSegments.filter(segment => segment !== ''), query: rewrittenQuery }
 }
 
 /** The routes that describe the registry itself: `/`, `/contexts` and `/v1/metadata`. */

@@ -34,15 +34,15 @@ type Referrer = Pick<SchemaVersion, 'subject' | 'references'>
 
 /** Requires READ on all direct and indirect references, because a response can expose them. Throws RegistryError. */
 function authorizeReferences(referrer: Referrer, call: RouteRequest, state: RegistryState): void {
-  // Iterating a Set also visits what is added meanwhile, each entry once.
+  // Iterating a Set also visits the entries added during the loop, once each.
   const referrers = new Set([referrer])
   for (const { subject: parent, references } of referrers) {
     for (const reference of references) {
       const subject = relativeTo(parent, reference.subject)
       if (!call.isAllowed('READ', subject))
         throw new RegistryError(40301, `the ACLs do not allow READ on subject ${subject}`)
-      const found = state.resolveVersion(subject, reference.version)
-      if (found !== undefined) referrers.add(found)
+      const referencedVersion = state.resolveVersion(subject, reference.version)
+      if (referencedVersion !== undefined) referrers.add(referencedVersion)
     }
   }
 }

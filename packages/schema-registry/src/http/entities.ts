@@ -10,15 +10,15 @@ import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
 import { integerMember } from './exchange.ts'
 
 /** Request fields that are rejected, so that they are not silently ignored. */
-const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
+const UNSUPPORTED_FIELDS = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
 
-/** Throws RegistryError. */
+/** Parses the body of a schema request. Throws RegistryError if it is invalid. */
 export function schemaRequest(body: JsonObject): SchemaRequest {
-  const unsupported = NOT_SUPPORTED.find(key => body[key] !== undefined && body[key] !== null)
-  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
-  const named = stringMember(body, 'schemaType') ?? 'AVRO'
-  const schemaType = SCHEMA_TYPES.find(type => type === named)
-  if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${named}`)
+  const unsupportedField = UNSUPPORTED_FIELDS.find(key => body[key] !== undefined && body[key] !== null)
+  if (unsupportedField !== undefined) throw new RegistryError(422, `${unsupportedField} is not supported`)
+  const typeName = stringMember(body, 'schemaType') ?? 'AVRO'
+  const schemaType = SCHEMA_TYPES.find(type => type === typeName)
+  if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${typeName}`)
   return {
     schemaType,
     schema: stringMember(body, 'schema') ?? '',
@@ -50,8 +50,8 @@ export function schemaEntity(version: SchemaVersion, withSubject: boolean): Json
   }
 }
 
-export function registeredEntity(registered: Registered): JsonObject {
-  return { id: registered.id, version: registered.version, ...contentOf(registered) }
+export function registeredEntity(schema: Registered): JsonObject {
+  return { id: schema.id, version: schema.version, ...contentOf(schema) }
 }
 
 /** `referenceFormat=qualified` returns references with their context. */

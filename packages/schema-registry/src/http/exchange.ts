@@ -23,7 +23,7 @@ export interface RegistryRequest {
   readonly accept: string | undefined
   /** Empty if the request has no body. */
   readonly body: string
-  /** Default: the caller may do everything. */
+  /** The caller's permissions. If absent, every operation is allowed. */
   readonly rights?: RegistryPermissions | undefined
 }
 

@@ -12,9 +12,11 @@ const SCHEMAS_MAX = 1000
 
 export function schemaRoutes({ registry, probe }: RouteContext): readonly RegistryRoute[] {
   /** The versions that share an id; throws when there is none. */
-  const byId = async (call: RouteRequest): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
+  const findById = async (
+    call: RouteRequest
+  ): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
-    const versions = readable(versionsWithId(state, call.id(0), call.query.get('subject')), call)
+    const versions = readableVersions(versionsWithId(state, call.id(0), call.query.get('subject')), call)
     probe.schemaLookedUp(versions.length > 0)
     if (versions.length === 0) throw errors.schemaNotFound(call.id(0))
     return { state, versions }
@@ -31,35 +33,36 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       method: 'GET',
       path: '/schemas/ids/:id',
       handle: async call => {
-        const { state, versions } = await byId(call)
+        const { state, versions } = await findById(call)
         const version = versions[0] as SchemaVersion
-        const shown = withQualifiedReferences(
+        const responseVersion = withQualifiedReferences(
           { ...version, schema: textOf(version, call, state) },
           call.query.get('referenceFormat')
         )
         const maxId = call.flag('fetchMaxId') ? { maxId: state.maxId(contextOf(version.subject)) } : {}
-        return { ...schemaEntity(shown, call.query.has('subject')), ...maxId }
+        return { ...schemaEntity(responseVersion, call.query.has('subject')), ...maxId }
       }
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/schema',
       handle: async call => {
-        const { state, versions } = await byId(call)
+        const { state, versions } = await findById(call)
         return { plain: textOf(versions[0] as SchemaVersion, call, state) }
       }
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/subjects',
-      handle: async call => call.page(visibleVersions((await byId(call)).versions, call).map(({ subject }) => subject))
+      handle: async call =>
+        call.page(visibleVersions((await findById(call)).versions, call).map(({ subject }) => subject))
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/versions',
       handle: async call =>
         call.page(
-          visibleVersions((await byId(call)).versions, call).map(({ subject, version }) => ({ subject, version }))
+          visibleVersions((await findById(call)).versions, call).map(({ subject, version }) => ({ subject, version }))
         )
     },
     {
@@ -67,8 +70,8 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       path: '/schemas/guids/:guid',
       handle: async call => {
         const state = await registry.state()
-        const [found] = byGuid(state, call.param(0))
-        const version = found === undefined ? undefined : readable(state.byId(found.context, found.id), call)[0]
+        const [match] = findByGuid(state, call.param(0))
+        const version = match === undefined ? undefined : readableVersions(state.byId(match.context, match.id), call)[0]
         if (version === undefined) throw errors.schemaNotFound(call.param(0))
         return schemaEntity({ ...version, schema: textOf(version, call, state) }, false)
       }
@@ -76,7 +79,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     {
       method: 'GET',
       path: '/schemas/guids/:guid/ids',
-      handle: async call => byGuid(await registry.state(), call.param(0))
+      handle: async call => findByGuid(await registry.state(), call.param(0))
     }
   ]
 }
@@ -85,39 +88,41 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
  * The versions with an id, in the named subject or its context. An unqualified subject may be in any context.
  * Sorted by subject, because compaction changes which record comes first.
  */
-function versionsWithId(state: RegistryState, id: number, requested: string | null): readonly SchemaVersion[] {
-  const { context, subject } = parseSubject(requested ?? '')
-  const inOrder = (name: string): readonly SchemaVersion[] =>
+function versionsWithId(state: RegistryState, id: number, requestedSubject: string | null): readonly SchemaVersion[] {
+  const { context, subject } = parseSubject(requestedSubject ?? '')
+  const sortedVersions = (name: string): readonly SchemaVersion[] =>
     state.byId(name, id).toSorted((left, right) => (left.subject < right.subject ? -1 : 1))
-  const all = inOrder(context)
-  if (subject === '') return all
-  const first = (versions: readonly SchemaVersion[], name: string): readonly SchemaVersion[] | null => {
-    const own = versions.find(version => version.subject === name)
-    return own === undefined ? null : [own, ...versions.filter(version => version !== own)]
+  const contextVersions = sortedVersions(context)
+  if (subject === '') return contextVersions
+  const withSubjectFirst = (versions: readonly SchemaVersion[], name: string): readonly SchemaVersion[] | null => {
+    const subjectVersion = versions.find(version => version.subject === name)
+    return subjectVersion === undefined
+      ? null
+      : [subjectVersion, ...versions.filter(version => version !== subjectVersion)]
   }
-  const found = first(all, requested ?? '')
-  if (found !== null || context !== DEFAULT_CONTEXT) return found ?? []
-  for (const other of state.contexts.slice(1)) {
-    const elsewhere = first(inOrder(other), `${contextPrefix(other)}${subject}`)
-    if (elsewhere !== null) return elsewhere
+  const matches = withSubjectFirst(contextVersions, requestedSubject ?? '')
+  if (matches !== null || context !== DEFAULT_CONTEXT) return matches ?? []
+  for (const otherContext of state.contexts.slice(1)) {
+    const otherMatches = withSubjectFirst(sortedVersions(otherContext), `${contextPrefix(otherContext)}${subject}`)
+    if (otherMatches !== null) return otherMatches
   }
-  return all
+  return contextVersions
 }
 
 /** A schema that is registered under several subjects may be read through any of them. Throws RegistryError. */
-function readable(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
-  const allowed = versions.filter(({ subject }) => call.isAllowed('READ', subject))
-  if (allowed.length === 0 && versions.length > 0) {
+function readableVersions(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
+  const allowedVersions = versions.filter(({ subject }) => call.isAllowed('READ', subject))
+  if (allowedVersions.length === 0 && versions.length > 0) {
     throw new RegistryError(40301, 'the ACLs do not allow READ on any subject of this schema')
   }
-  return allowed
+  return allowedVersions
 }
 
 function visibleVersions(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
   return versions.filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
 }
 
-function byGuid(state: RegistryState, guid: string): { readonly context: string; readonly id: number }[] {
+function findByGuid(state: RegistryState, guid: string): { readonly context: string; readonly id: number }[] {
   return state.contexts.flatMap(context => {
     const id = state.idOfGuid(context, guid.toLowerCase())
     return id === undefined ? [] : [{ context, id }]
@@ -129,18 +134,20 @@ function listSchemas(state: RegistryState, call: RouteRequest): Json {
   const versions = subjects
     .filter(subject => call.isAllowed('READ', subject))
     .flatMap(subject => {
-      const found = visibleVersions(state.versions(subject), call)
-      return call.flag('latestOnly') ? found.slice(-1) : found
+      const subjectVersions = visibleVersions(state.versions(subject), call)
+      return call.flag('latestOnly') ? subjectVersions.slice(-1) : subjectVersions
     })
   return call.page(versions, SCHEMAS_MAX).map(versionEntity)
 }
 
 /** The matching subjects, sorted. An unqualified prefix is in the default context; `:*:` matches all contexts. */
 export function subjectsWithPrefix(state: RegistryState, prefix: string): string[] {
-  const requested = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
+  const parsedPrefix = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
   const isInScope = (text: string): boolean => {
     const { context, subject } = parseSubject(text)
-    return (prefix.startsWith(ALL_CONTEXTS) || context === requested.context) && subject.startsWith(requested.subject)
+    return (
+      (prefix.startsWith(ALL_CONTEXTS) || context === parsedPrefix.context) && subject.startsWith(parsedPrefix.subject)
+    )
   }
   return [...state.subjectNames].filter(isInScope).toSorted()
 }

@@ -55,41 +55,44 @@ class SubjectRoutes {
     const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? ALL_CONTEXTS)
     return call.page(
       subjects.filter(
-        subject => call.isAllowed('DESCRIBE', subject) && this.#isShown(call, !state.hasSubject(subject, false))
+        subject =>
+          call.isAllowed('DESCRIBE', subject) && this.#passesDeletedFilter(call, !state.hasSubject(subject, false))
       )
     )
   }
 
   /** Finds the version that has this schema. */
   async find(call: RouteRequest): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const request = schemaRequest(call.body())
     const options = { isNormalized: call.flag('normalize'), withDeleted: call.flag('deleted') }
     const lookup = new Lookup(this.#context.registry.schemas, state)
-    const found = lookup.inAnyContext(subject, name => lookup.find(request, name, options))
-    if (found !== null) return versionEntity(this.#formatted(found, call, state))
+    const schemaVersion = lookup.inAnyContext(subject, name => lookup.find(request, name, options))
+    if (schemaVersion !== null) return versionEntity(this.#withRequestedFormat(schemaVersion, call, state))
     throw state.hasSubject(subject, options.withDeleted) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
   async findByMetadata(call: RouteRequest): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const keys = call.query.getAll('key')
     const values = call.query.getAll('value')
     const matches = ({ isDeleted, metadata }: SchemaVersion): boolean => {
       const properties = (metadata?.['properties'] ?? {}) as JsonObject
       return (!isDeleted || call.flag('deleted')) && keys.every((key, index) => properties[key] === values[index])
     }
-    const found = state.versions(subject).findLast(version => version.metadata !== null && matches(version))
-    if (found !== undefined) return versionEntity(this.#formatted(found, call, state))
+    const schemaVersion = state.versions(subject).findLast(version => version.metadata !== null && matches(version))
+    if (schemaVersion !== undefined) return versionEntity(this.#withRequestedFormat(schemaVersion, call, state))
     throw state.hasSubject(subject, call.flag('deleted')) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
   async listVersions(call: RouteRequest): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const negatesDeleted = call.flag('deletedAsNegative')
     const withDeleted = call.flag('deleted') || call.flag('deletedOnly')
     if (!state.hasSubject(subject, withDeleted)) throw errors.subjectNotFound(subject)
-    const versions = state.versions(subject).filter(({ isDeleted }) => negatesDeleted || this.#isShown(call, isDeleted))
+    const versions = state
+      .versions(subject)
+      .filter(({ isDeleted }) => negatesDeleted || this.#passesDeletedFilter(call, isDeleted))
     return call.page(versions.map(({ version, isDeleted }) => (negatesDeleted && isDeleted ? -version : version)))
   }
 
@@ -100,22 +103,22 @@ class SubjectRoutes {
     const options = { isNormalized: call.flag('normalize'), isForced: call.flag('force') }
     let level = ''
     try {
-      const registered = await registry.write(state => {
+      const registeredSchema = await registry.write(state => {
         const subject = subjectOf(call, state)
         level = rulesFor(state, subject).level
         return new Registration(registry.schemas, state).register(subject, request, options)
       })
-      if (registered.isNew) probe.schemaRegistered()
-      if (registered.isChecked) probe.compatibilityChecked(level, true)
+      if (registeredSchema.isNew) probe.schemaRegistered()
+      if (registeredSchema.isChecked) probe.compatibilityChecked(level, true)
       // Python's client caches the response, and can parse a Protobuf schema only in the form that it sent.
-      const isAsSent = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
-      const format = call.query.get('format') || (isAsSent ? 'serialized' : '')
-      if (format === '') return registeredEntity(registered)
+      const isSerializedRequest = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
+      const format = call.query.get('format') || (isSerializedRequest ? 'serialized' : '')
+      if (format === '') return registeredEntity(registeredSchema)
       const state = await registry.state()
       const subject = subjectOf(call, state)
-      authorizeFormat({ subject, references: registered.references }, call, state)
-      const schema = registry.schemas.parse(registered, subject, state)
-      return registeredEntity({ ...registered, schema: schema.formatted(format) })
+      authorizeFormat({ subject, references: registeredSchema.references }, call, state)
+      const schema = registry.schemas.parse(registeredSchema, subject, state)
+      return registeredEntity({ ...registeredSchema, schema: schema.formatted(format) })
     } catch (error) {
       if (error instanceof RegistryError && error.status === 409) probe.compatibilityChecked(level, false)
       throw error
@@ -123,31 +126,34 @@ class SubjectRoutes {
   }
 
   async version(call: RouteRequest): Promise<JsonObject> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const version = call.version(1)
     const lookup = new Lookup(this.#context.registry.schemas, state)
     const withDeleted = call.flag('deleted')
-    const found = lookup.inAnyContext(subject, name => {
-      const one = state.resolveVersion(name, version)
-      return one !== undefined && (!one.isDeleted || withDeleted) ? one : null
+    const schemaVersion = lookup.inAnyContext(subject, name => {
+      const targetVersion = state.resolveVersion(name, version)
+      return targetVersion !== undefined && (!targetVersion.isDeleted || withDeleted) ? targetVersion : null
     })
-    if (found !== null) {
+    if (schemaVersion !== null) {
       return versionEntity(
-        withQualifiedReferences(this.#formatted(found, call, state), call.query.get('referenceFormat'))
+        withQualifiedReferences(
+          this.#withRequestedFormat(schemaVersion, call, state),
+          call.query.get('referenceFormat')
+        )
       )
     }
     throw state.hasSubject(subject, withDeleted) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
   }
 
   async referrers(call: RouteRequest): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const version = call.version(1)
-    const found = state.resolveVersion(subject, version)
-    if (found === undefined) {
+    const schemaVersion = state.resolveVersion(subject, version)
+    if (schemaVersion === undefined) {
       throw state.hasSubject(subject, true) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
     }
     const referrers = state
-      .referrers(subject, found.version)
+      .referrers(subject, schemaVersion.version)
       .filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
     return call.page([...new Set(referrers.map(({ id }) => id))].toSorted((left, right) => left - right))
   }
@@ -161,22 +167,23 @@ class SubjectRoutes {
     return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), deletion))
   }
 
-  /** Checks against one version or, with null, against the versions that the subject's level selects. */
+  /** Checks against one version or, with null, against the versions that the subject's compatibility level selects. */
   async check(call: RouteRequest, version: number | null): Promise<Json> {
-    const { state, subject } = await this.#subject(call)
+    const { state, subject } = await this.#resolveSubject(call)
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
     const latest = version === -1 ? state.latest(subject) : undefined
-    const one = version === null ? undefined : (latest ?? state.version(subject, version))
-    if (version !== null && version !== -1 && (one === undefined || one.isDeleted))
+    const targetVersion = version === null ? undefined : (latest ?? state.version(subject, version))
+    if (version !== null && version !== -1 && (targetVersion === undefined || targetVersion.isDeleted))
       throw errors.versionNotFound(version)
-    const compared = version === null ? state.versions(subject) : one === undefined ? [] : [one]
+    const versionsToCheck =
+      version === null ? state.versions(subject) : targetVersion === undefined ? [] : [targetVersion]
     const problems = this.#problems(call, () => {
       const registration = new Registration(registry.schemas, state)
       const candidate = registration.candidate(request, subject, call.flag('normalize'))
       registration.validate(candidate, subject)
-      const inherited = inheritContract(state, subject, request)
-      return registration.problems(candidate.parsed, subject, compared, inherited)
+      const effectiveRequest = inheritContract(state, subject, request)
+      return registration.problems(candidate.parsed, subject, versionsToCheck, effectiveRequest)
     })
     probe.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)
     return { is_compatible: problems.length === 0, ...(call.flag('verbose') ? { messages: problems } : {}) }
@@ -192,17 +199,17 @@ class SubjectRoutes {
     }
   }
 
-  async #subject(call: RouteRequest): Promise<{ readonly state: RegistryState; readonly subject: string }> {
+  async #resolveSubject(call: RouteRequest): Promise<{ readonly state: RegistryState; readonly subject: string }> {
     const state = await this.#context.registry.state()
     return { state, subject: subjectOf(call, state) }
   }
 
-  #isShown(call: RouteRequest, isDeleted: boolean): boolean {
+  #passesDeletedFilter(call: RouteRequest, isDeleted: boolean): boolean {
     if (call.flag('deletedOnly')) return isDeleted
     return !isDeleted || call.flag('deleted')
   }
 
-  #formatted(version: SchemaVersion, call: RouteRequest, state: RegistryState): SchemaVersion {
+  #withRequestedFormat(version: SchemaVersion, call: RouteRequest, state: RegistryState): SchemaVersion {
     const format = call.query.get('format') ?? ''
     if (format === '') return version
     authorizeFormat(version, call, state)

@@ -3,9 +3,9 @@
 import { errors } from '../errors.ts'
 import { isArray, isObject, type Json, type JsonObject, member, sortKeys, writeJson } from '../schema/json-text.ts'
 
-/** `tags`, `properties` and `sensitive`, each sorted. */
+/** A schema's metadata: an object with `tags`, `properties` and `sensitive`, each sorted. */
 export type Metadata = JsonObject
-/** `migrationRules`, `domainRules` and `encodingRules`. */
+/** A schema's rules: an object with the lists `migrationRules`, `domainRules` and `encodingRules`. */
 export type RuleSet = JsonObject
 
 const RULE_LISTS = ['migrationRules', 'domainRules', 'encodingRules'] as const
@@ -31,11 +31,13 @@ const VERSION_PROPERTY = 'confluent:version'
 export function metadataOf(json: Json | undefined): Metadata | null {
   if (!isObject(json)) return null
   const { tags, properties, sensitive } = json
-  const sets = isObject(tags) ? Object.entries(tags).map(([path, names]) => [path, ordered(names)] as const) : []
-  return compact({
-    tags: sortKeys(Object.fromEntries(sets)),
+  const tagEntries = isObject(tags)
+    ? Object.entries(tags).map(([path, names]) => [path, sortedUnique(names)] as const)
+    : []
+  return omitEmpty({
+    tags: sortKeys(Object.fromEntries(tagEntries)),
     properties: isObject(properties) ? sortKeys(properties) : {},
-    sensitive: ordered(sensitive)
+    sensitive: sortedUnique(sensitive)
   })
 }
 
@@ -48,7 +50,7 @@ export function ruleSetOf(json: Json | undefined): RuleSet | null {
     return [list, isArray(rules) ? rules.map(rule => ruleOf(rule, list, names)) : []] as const
   })
   const enableAt = member(json, 'enableAt')
-  return compact({ ...Object.fromEntries(lists), ...(enableAt === undefined ? {} : { enableAt }) })
+  return omitEmpty({ ...Object.fromEntries(lists), ...(enableAt === undefined ? {} : { enableAt }) })
 }
 
 function ruleOf(json: Json, list: (typeof RULE_LISTS)[number], names: Set<string>): JsonObject {
@@ -66,20 +68,20 @@ function ruleOf(json: Json, list: (typeof RULE_LISTS)[number], names: Set<string
   if (mode !== undefined && (typeof mode !== 'string' || !modes.includes(mode))) {
     throw errors.invalidRules(`rule '${name}' in ${list}: the mode must be one of ${modes.join(', ')}`)
   }
-  const known = RULE_FIELDS.filter(field => member(json, field) !== undefined && json[field] !== null)
-  const fields = known.map(field => {
+  const presentFields = RULE_FIELDS.filter(field => member(json, field) !== undefined && json[field] !== null)
+  const fields = presentFields.map(field => {
     const value = json[field] as Json
-    return [field, field === 'tags' ? ordered(value) : sortKeys(value)] as const
+    return [field, field === 'tags' ? sortedUnique(value) : sortKeys(value)] as const
   })
   return { ...Object.fromEntries(fields), disabled: json['disabled'] === true }
 }
 
-function ordered(names: Json | undefined): Json {
+function sortedUnique(names: Json | undefined): Json {
   return isArray(names) ? [...new Set(names.filter(name => typeof name === 'string'))].toSorted() : []
 }
 
 /** Omits empty members, as the stored form does. */
-function compact(object: JsonObject): JsonObject {
+function omitEmpty(object: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => !isEmpty(value)))
 }
 
@@ -92,25 +94,27 @@ function isEmpty(value: Json): boolean {
   )
 }
 
-/** `later` has precedence. */
-export function mergeMetadata(earlier: Metadata | null, later: Metadata | null): Metadata | null {
-  if (earlier === null || later === null) return later ?? earlier
-  const both = (key: string): Json => ({ ...objectOf(earlier, key), ...objectOf(later, key) })
-  const sensitive = [...arrayOf(earlier, 'sensitive'), ...arrayOf(later, 'sensitive')]
-  return metadataOf({ tags: both('tags'), properties: both('properties'), sensitive })
+/** Merges two metadata objects. Entries of `override` take precedence. */
+export function mergeMetadata(base: Metadata | null, override: Metadata | null): Metadata | null {
+  if (base === null || override === null) return override ?? base
+  const mergeObjects = (key: string): Json => ({ ...objectOf(base, key), ...objectOf(override, key) })
+  const sensitive = [...arrayOf(base, 'sensitive'), ...arrayOf(override, 'sensitive')]
+  return metadataOf({ tags: mergeObjects('tags'), properties: mergeObjects('properties'), sensitive })
 }
 
-/** A rule replaces an earlier rule with the same name. */
-export function mergeRuleSets(earlier: RuleSet | null, later: RuleSet | null): RuleSet | null {
-  if (earlier === null || later === null) return later ?? earlier
+/** Merges two rule sets. A rule in `override` replaces the rule with the same name in `base`. */
+export function mergeRuleSets(base: RuleSet | null, override: RuleSet | null): RuleSet | null {
+  if (base === null || override === null) return override ?? base
   const lists = RULE_LISTS.map(list => {
-    const rules = arrayOf(later, list)
-    const replaced = new Set(rules.map(rule => (isObject(rule) ? rule['name'] : null)))
-    const inherited = arrayOf(earlier, list).filter(rule => !isObject(rule) || !replaced.has(rule['name'] ?? null))
-    return [list, [...inherited, ...rules]] as const
+    const rules = arrayOf(override, list)
+    const overriddenNames = new Set(rules.map(rule => (isObject(rule) ? rule['name'] : null)))
+    const inheritedRules = arrayOf(base, list).filter(
+      rule => !isObject(rule) || !overriddenNames.has(rule['name'] ?? null)
+    )
+    return [list, [...inheritedRules, ...rules]] as const
   })
-  const enableAt = later['enableAt'] ?? earlier['enableAt'] ?? null
-  return compact({ ...Object.fromEntries(lists), enableAt })
+  const enableAt = override['enableAt'] ?? base['enableAt'] ?? null
+  return omitEmpty({ ...Object.fromEntries(lists), enableAt })
 }
 
 /** The version property is set at registration, so it is ignored when schemas are compared. */
@@ -145,26 +149,28 @@ function arrayOf(owner: JsonObject, key: string): readonly Json[] {
   return isArray(value) ? value : []
 }
 
-/** The texts in the order in which Confluent's registry hashes them. */
+/** The strings of the metadata and rules, in the order in which Confluent's registry hashes them. */
 export function hashedTexts(metadata: Metadata | null, ruleSet: RuleSet | null): (string | Uint8Array)[] {
-  const one = Uint8Array.of(1)
+  const marker = Uint8Array.of(1)
   const texts: (string | Uint8Array)[] = []
   if (metadata !== null)
-    texts.push(one, ...['tags', 'properties', 'sensitive'].flatMap(key => flat(member(metadata, key))))
+    texts.push(marker, ...['tags', 'properties', 'sensitive'].flatMap(key => flattenStrings(member(metadata, key))))
   if (ruleSet !== null) {
-    texts.push(one)
+    texts.push(marker)
     for (const rule of RULE_LISTS.flatMap(list => arrayOf(ruleSet, list))) {
       if (!isObject(rule)) continue
-      texts.push(...RULE_FIELDS.flatMap(field => (field === 'disabled' ? [] : flat(member(rule, field)))))
-      if (rule['disabled'] === true) texts.push(one)
+      texts.push(...RULE_FIELDS.flatMap(field => (field === 'disabled' ? [] : flattenStrings(member(rule, field)))))
+      if (rule['disabled'] === true) texts.push(marker)
     }
-    texts.push(...flat(member(ruleSet, 'enableAt')))
+    texts.push(...flattenStrings(member(ruleSet, 'enableAt')))
   }
   return texts
 }
 
-function flat(value: Json | undefined): string[] {
+function flattenStrings(value: Json | undefined): string[] {
   if (typeof value === 'string') return [value]
-  if (isArray(value)) return value.flatMap(flat)
-  return isObject(value) ? Object.entries(value).flatMap(([key, inner]) => [key, ...flat(inner)]) : []
+  if (isArray(value)) return value.flatMap(flattenStrings)
+  return isObject(value)
+    ? Object.entries(value).flatMap(([key, nestedValue]) => [key, ...flattenStrings(nestedValue)])
+    : []
 }

@@ -1,4 +1,4 @@
-// The entry point `./log`, which a server imports at startup: the interface to the topic, and the loader of the rest.
+// The `./log` entry point, imported at startup. Exports the `_schemas` topic interface and the lazy registry loader.
 export { loadRegistry } from '../load.ts'
 export {
   type LogPosition,

@@ -55,15 +55,15 @@ export type RegistryRecord =
   | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
 const TENANT = 'default'
-/** Followed by the context. The key type is NOOP, which other registries and earlier releases skip. */
+/** The prefix of a max-id key, before the context. Other registries and older releases skip its key type, NOOP. */
 const MAX_ID_PREFIX = '__streambus_max_id:'
 
 export function encodeRecord(record: RegistryRecord): NewRecord {
-  const { key, value } = textsOf(record)
+  const { key, value } = keyAndValueOf(record)
   return { key: Buffer.from(writeJson(key)), value: value === null ? null : Buffer.from(writeJson(value)) }
 }
 
-function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly value: JsonObject | null } {
+function keyAndValueOf(record: RegistryRecord): { readonly key: JsonObject; readonly value: JsonObject | null } {
   const subject = 'subject' in record && record.subject !== null ? { subject: record.subject } : {}
   switch (record.kind) {
     case 'schema': {
@@ -121,7 +121,7 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
         ? null
         : { kind: 'schema', subject, version: integerOf(key, 'version'), value: schemaOf(value) }
     case 'CONFIG': {
-      const { subject: _own, ...config } = value ?? {}
+      const { subject: _subject, ...config } = value ?? {}
       return { kind: 'config', subject, value: value === null ? null : config }
     }
     case 'MODE':
@@ -171,7 +171,8 @@ function objectOf(bytes: Uint8Array | null): JsonObject | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
   const json = JSON.parse(text) as Json
   if (!isObject(json)) return null
-  // The event loop reads schemas of 1 MB. Only contracts and configs can hold numbers whose spelling matters.
+  // Avoid the slower `parseJson` where possible, because schemas of 1 MB are parsed on the event loop. Only data
+  // contracts and configs contain numbers whose exact digits must be preserved.
   const isPlain = 'schema' in json && !('metadata' in json || 'ruleSet' in json)
   return isPlain ? json : (parseJson(text) as JsonObject)
 }
@@ -186,9 +187,9 @@ function integerOf(object: JsonObject, key: string): number {
 export function guidOf({ schema, references, metadata, ruleSet }: Omit<StoredSchema, 'id' | 'schemaType'>): string {
   const hash = createHash('md5').update(schema)
   for (const { name, subject, version } of references) {
-    const number = Buffer.alloc(4)
-    number.writeInt32BE(version)
-    hash.update(name).update(subject).update(number)
+    const versionBytes = Buffer.alloc(4)
+    versionBytes.writeInt32BE(version)
+    hash.update(name).update(subject).update(versionBytes)
   }
   for (const text of hashedTexts(metadata, ruleSet)) hash.update(text)
   return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')

@@ -12,10 +12,10 @@ interface VersionPair {
 export class Catalogue {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
-  readonly #run: RunTask | null
+  readonly #runTask: RunTask | null
 
-  constructor(schemas: ParsedSchemas, state: RegistryState, run: RunTask | null = null) {
-    this.#run = run
+  constructor(schemas: ParsedSchemas, state: RegistryState, runTask: RunTask | null = null) {
+    this.#runTask = runTask
     this.#schemas = schemas
     this.#state = state
   }
@@ -55,10 +55,10 @@ export class Catalogue {
       this.#state.version(subject, pair.reader),
       this.#state.version(subject, pair.writer)
     ]
-    if (this.#run === null || readerVersion === undefined || writerVersion === undefined)
+    if (this.#runTask === null || readerVersion === undefined || writerVersion === undefined)
       return this.problems(subject, pair)
     try {
-      return await this.#run({
+      return await this.#runTask({
         kind: 'compare',
         reader: this.#schemas.source(readerVersion, subject, this.#state),
         writer: this.#schemas.source(writerVersion, subject, this.#state),

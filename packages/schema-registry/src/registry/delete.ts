@@ -7,21 +7,22 @@ import { effectiveMode, readOnly } from './settings.ts'
 
 type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
 
-interface Target extends SchemaVersion {
+interface RemovalTarget extends SchemaVersion {
   readonly isReadOnly: boolean
   readonly referrers: readonly SchemaVersion[]
 }
 
 interface RemovalCheck {
   readonly blocks: readonly Removal[]
-  readonly isPresent: (target: Target) => boolean
-  readonly error: (target: Target) => RegistryError
+  readonly isPresent: (target: RemovalTarget) => boolean
+  readonly error: (target: RemovalTarget) => RegistryError
 }
 
 const isLive = ({ isDeleted }: SchemaVersion): boolean => !isDeleted
 const isDeleted = (version: SchemaVersion): boolean => !isLive(version)
-const externalReferrers = ({ referrers, subject }: Target) => referrers.filter(other => other.subject !== subject)
-const referenced = ({ subject, version }: Target): RegistryError => errors.referenceExists(subject, version)
+const externalReferrers = ({ referrers, subject }: RemovalTarget) =>
+  referrers.filter(other => other.subject !== subject)
+const referencedError = ({ subject, version }: RemovalTarget): RegistryError => errors.referenceExists(subject, version)
 
 /**
  * The conditions that block a removal; the client gets the first error. A soft-deleted referrer can be
@@ -44,10 +45,10 @@ const REMOVAL_CHECKS: readonly RemovalCheck[] = [
     isPresent: target => target.isReadOnly,
     error: target => readOnly(target.subject)
   },
-  { blocks: ['soft-version'], isPresent: target => target.referrers.some(isLive), error: referenced },
-  { blocks: ['soft-subject'], isPresent: target => externalReferrers(target).some(isLive), error: referenced },
-  { blocks: ['hard-version', 'purge'], isPresent: target => target.referrers.length > 0, error: referenced },
-  { blocks: ['hard-subject'], isPresent: target => externalReferrers(target).length > 0, error: referenced },
+  { blocks: ['soft-version'], isPresent: target => target.referrers.some(isLive), error: referencedError },
+  { blocks: ['soft-subject'], isPresent: target => externalReferrers(target).some(isLive), error: referencedError },
+  { blocks: ['hard-version', 'purge'], isPresent: target => target.referrers.length > 0, error: referencedError },
+  { blocks: ['hard-subject'], isPresent: target => externalReferrers(target).length > 0, error: referencedError },
   {
     blocks: ['hard-version'],
     isPresent: isLive,
@@ -56,14 +57,14 @@ const REMOVAL_CHECKS: readonly RemovalCheck[] = [
   { blocks: ['hard-subject'], isPresent: isLive, error: target => errors.subjectNotSoftDeleted(target.subject) }
 ]
 
-/** Throws RegistryError. */
+/** Throws RegistryError if any of the versions may not be removed. */
 function checkRemoval(state: RegistryState, removal: Removal, versions: readonly SchemaVersion[]): void {
   const checks = REMOVAL_CHECKS.filter(({ blocks }) => blocks.includes(removal))
-  for (const each of versions) {
-    const isReadOnly = effectiveMode(state, each.subject).startsWith('READONLY')
-    const target = { ...each, isReadOnly, referrers: state.referrers(each.subject, each.version) }
-    const failed = checks.find(({ isPresent }) => isPresent(target))
-    if (failed !== undefined) throw failed.error(target)
+  for (const version of versions) {
+    const isReadOnly = effectiveMode(state, version.subject).startsWith('READONLY')
+    const target = { ...version, isReadOnly, referrers: state.referrers(version.subject, version.version) }
+    const failedCheck = checks.find(({ isPresent }) => isPresent(target))
+    if (failedCheck !== undefined) throw failedCheck.error(target)
   }
 }
 
@@ -73,8 +74,8 @@ export function deleteSubject(
   subject: string,
   isPermanent: boolean
 ): WritePlan<readonly number[]> {
-  const all = state.versions(subject)
-  const versions = isPermanent || !all.some(isLive) ? all : all.filter(isLive)
+  const allVersions = state.versions(subject)
+  const versions = isPermanent || !allVersions.some(isLive) ? allVersions : allVersions.filter(isLive)
   const last = versions.at(-1)
   if (last === undefined) throw errors.subjectNotFound(subject)
   checkRemoval(state, isPermanent ? 'hard-subject' : 'soft-subject', versions)
@@ -91,13 +92,13 @@ export function deleteVersion(
   subject: string,
   { version: requestedVersion, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
 ): WritePlan<number> {
-  const found = state.resolveVersion(subject, requestedVersion)
-  if (found === undefined)
+  const schemaVersion = state.resolveVersion(subject, requestedVersion)
+  if (schemaVersion === undefined)
     throw state.hasSubject(subject, true) ? errors.versionNotFound(requestedVersion) : errors.subjectNotFound(subject)
-  checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])
-  const { version } = found
-  const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...found, isDeleted: true } }
-  return { records: isPermanent ? hardDelete(state, subject, [found]) : [softDelete], result: version }
+  checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [schemaVersion])
+  const { version } = schemaVersion
+  const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...schemaVersion, isDeleted: true } }
+  return { records: isPermanent ? hardDelete(state, subject, [schemaVersion]) : [softDelete], result: version }
 }
 
 export function deleteContext(state: RegistryState, context: string): WritePlan<null> {
@@ -112,19 +113,24 @@ export function updateMode(
   { mode, isForced }: { readonly mode: Mode | null; readonly isForced: boolean }
 ): WritePlan<null> {
   const entersImport = mode === 'IMPORT' && effectiveMode(state, subject) !== mode
-  const purged = entersImport && !isForced ? purge(state, subject) : []
-  return { records: [...purged, { kind: 'mode', subject, value: mode }], result: null }
+  const purgeRecords = entersImport && !isForced ? purge(state, subject) : []
+  return { records: [...purgeRecords, { kind: 'mode', subject, value: mode }], result: null }
 }
 
 /** `scope`: a subject, a context, or null for the default context. */
 function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
   const name = scope ?? ''
   const isContext = parseSubject(name).subject === ''
-  const subjects = isContext ? [...state.subjectNames].filter(each => contextOf(each) === contextOf(name)) : [name]
+  const subjects = isContext
+    ? [...state.subjectNames].filter(subjectName => contextOf(subjectName) === contextOf(name))
+    : [name]
   const versions = subjects.flatMap(subject => state.versions(subject))
   // The global context has no subjects of its own, but its mode applies to all.
-  const affected = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
-  checkRemoval(state, 'purge', [...affected.flatMap(subject => state.versions(subject).filter(isLive)), ...versions])
+  const affectedSubjects = isContext && contextOf(name) === GLOBAL_CONTEXT ? [...state.subjectNames] : subjects
+  checkRemoval(state, 'purge', [
+    ...affectedSubjects.flatMap(subject => state.versions(subject).filter(isLive)),
+    ...versions
+  ])
   return [...versions.map(tombstoneOf), { kind: 'clear-subject', subject: scope }]
 }
 

@@ -1,4 +1,4 @@
-// One id per schema: keeps the highest id through hard deletes, and detects stored records that contradict each other.
+// Keeps schema ids unique: preserves the highest id across hard deletes, and detects conflicting records.
 import { decodeRecord, encodeRecord, type RegistryRecord, type StoredSchema } from '../log/records.ts'
 import type { NewRecord } from '../log/schema-log.ts'
 import type { RegistryState } from '../state.ts'
@@ -22,15 +22,16 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
   const [owner] = state.byId(contextOf(subject), value.id)
   const reuse = owner === undefined ? null : reuseOf(owner, value)
   if (owner !== undefined && reuse !== null) {
-    const first = `version ${owner.version} of ${owner.subject}`
-    const message = `schema id ${value.id} belongs to ${first}; version ${version} of ${subject} reuses it ${reuse}`
+    const ownerName = `version ${owner.version} of ${owner.subject}`
+    const message = `schema id ${value.id} belongs to ${ownerName}; version ${version} of ${subject} reuses it ${reuse}`
     return { ...location, message }
   }
-  const replaced = state.version(subject, version)
-  if (replaced === undefined || replaced.id === value.id || effectiveMode(state, subject) === 'IMPORT') return null
+  const replacedVersion = state.version(subject, version)
+  if (replacedVersion === undefined || replacedVersion.id === value.id || effectiveMode(state, subject) === 'IMPORT')
+    return null
   return {
     ...location,
-    message: `version ${version} of ${subject} had schema id ${replaced.id}; id ${value.id} replaces it`
+    message: `version ${version} of ${subject} had schema id ${replacedVersion.id}; id ${value.id} replaces it`
   }
 }
 
@@ -64,9 +65,9 @@ export function maxIdRecords(state: RegistryState, records: readonly RegistryRec
 export function idReservations(log: readonly NewRecord[]): NewRecord[] {
   const maxIds = new Map<string, number>()
   const reserve = (context: string, id: number): unknown => maxIds.set(context, Math.max(id, maxIds.get(context) ?? 0))
-  for (const stored of log) {
+  for (const storedRecord of log) {
     try {
-      const record = decodeRecord({ ...stored, offset: 0, timestampMs: 0 })
+      const record = decodeRecord({ ...storedRecord, offset: 0, timestampMs: 0 })
       if (record?.kind === 'max-id') reserve(record.context, record.id)
       else if (record?.kind === 'schema' && record.value !== null) reserve(contextOf(record.subject), record.value.id)
     } catch {

@@ -30,13 +30,13 @@ export class Lookup {
     this.#state = state
   }
 
-  /** Throws RegistryError. */
+  /** Parses a request and computes the schema text to store. Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     const parsed = this.#schemas.parse(request, subject, this.#state)
-    const isOrdered = isNormalized || effectiveConfig(this.#state, subject)['normalize'] === true
-    const references = isOrdered ? orderedReferences(request.references) : request.references
-    const schema = isOrdered ? parsed.normalized() : parsed.canonical
-    return { parsed, request: { ...request, references, schema }, isNormalized: isOrdered }
+    const shouldNormalize = isNormalized || effectiveConfig(this.#state, subject)['normalize'] === true
+    const references = shouldNormalize ? orderedReferences(request.references) : request.references
+    const schema = shouldNormalize ? parsed.normalized() : parsed.canonical
+    return { parsed, request: { ...request, references, schema }, isNormalized: shouldNormalize }
   }
 
   /**
@@ -57,8 +57,8 @@ export class Lookup {
     { isNormalized }: Pick<LookupOptions, 'isNormalized'>
   ): SchemaVersion | null {
     if (isNormalized || effectiveConfig(this.#state, subject)['normalize'] === true) return null
-    const found = this.#byGuid(request, subject)
-    return found === undefined || found.isDeleted ? null : found
+    const match = this.#byGuid(request, subject)
+    return match === undefined || match.isDeleted ? null : match
   }
 
   #byGuid(request: SchemaRequest, subject: string): SchemaVersion | undefined {
@@ -70,22 +70,22 @@ export class Lookup {
 
   /** The version of a subject that has this schema; the latest, if several do. */
   find(request: SchemaRequest, subject: string, options: LookupOptions): SchemaVersion | null {
-    const verbatim = this.verbatim(request, subject, options)
-    if (verbatim !== null || this.isOversizedAndNew(request, subject)) return verbatim
+    const exactMatch = this.verbatim(request, subject, options)
+    if (exactMatch !== null || this.isOversizedAndNew(request, subject)) return exactMatch
     const candidate = this.candidate(request, subject, options.isNormalized)
-    // The request as it was sent, and as a registration would have completed it.
-    const spellings = [candidate.request]
-    if (this.#state.hasSubject(subject, false)) spellings.push(inheritContract(this.#state, subject, candidate.request))
-    return firstFound(spellings, each => this.match({ ...candidate, request: each }, subject, options.withDeleted))
+    // Try the request as sent, and then with the metadata and rules that a registration would inherit.
+    const variants = [candidate.request]
+    if (this.#state.hasSubject(subject, false)) variants.push(inheritContract(this.#state, subject, candidate.request))
+    return firstFound(variants, variant => this.match({ ...candidate, request: variant }, subject, options.withDeleted))
   }
 
   match(candidate: Candidate, subject: string, withDeleted: boolean): SchemaVersion | null {
-    const exists = ({ isDeleted }: SchemaVersion): boolean => withDeleted || !isDeleted
-    const same = this.#byGuid(candidate.request, subject)
-    if (same !== undefined && exists(same)) return same
+    const isVisible = ({ isDeleted }: SchemaVersion): boolean => withDeleted || !isDeleted
+    const guidMatch = this.#byGuid(candidate.request, subject)
+    if (guidMatch !== undefined && isVisible(guidMatch)) return guidMatch
     const candidates = this.#state
       .versions(subject)
-      .filter(each => exists(each) && this.#matchesExceptText(candidate.request, each))
+      .filter(version => isVisible(version) && this.#matchesExceptText(candidate.request, version))
     if (candidates.length === 0) return null
     const identityOf = (schema: ParsedSchema): string =>
       (candidate.isNormalized ? schema.identity?.() : schema.portable?.()) ?? schema.formatted('resolved')
@@ -98,9 +98,9 @@ export class Lookup {
 
   /** Searches the other contexts too if the subject is not qualified. */
   inAnyContext<T>(subject: string, find: (subject: string) => T | null): T | null {
-    const others = contextOf(subject) === DEFAULT_CONTEXT ? this.#state.contexts.slice(1) : []
-    const qualifiedSubjects = others
-      .map(each => `${contextPrefix(each)}${subject}`)
+    const otherContexts = contextOf(subject) === DEFAULT_CONTEXT ? this.#state.contexts.slice(1) : []
+    const qualifiedSubjects = otherContexts
+      .map(context => `${contextPrefix(context)}${subject}`)
       .filter(name => this.#state.hasSubject(name, true))
     // A schema cannot be parsed in a context that lacks its references.
     return find(subject) ?? firstFound(qualifiedSubjects, name => nullIfRejected(() => find(name)))
@@ -121,18 +121,18 @@ export class Lookup {
 
   /** Serializes references with `latest` resolved to a version number. */
   #referencesKey(references: readonly SchemaReference[], parent: string): string {
-    const exact = references.map(({ name, subject, version }): Json => {
+    const resolvedReferences = references.map(({ name, subject, version }): Json => {
       const latest = version === -1 ? (this.#state.latest(relativeTo(parent, subject))?.version ?? version) : version
       return { name, subject, version: latest }
     })
-    return writeJson(exact)
+    return writeJson(resolvedReferences)
   }
 }
 
 function firstFound<Key, T>(keys: readonly Key[], find: (key: Key) => T | null): T | null {
   for (const key of keys) {
-    const found = find(key)
-    if (found !== null) return found
+    const match = find(key)
+    if (match !== null) return match
   }
   return null
 }
@@ -147,16 +147,16 @@ function nullIfRejected<T>(find: () => T | null): T | null {
 }
 
 function orderedReferences(references: readonly SchemaReference[]): SchemaReference[] {
-  const distinct = new Map(
+  const uniqueReferences = new Map(
     references.map(reference => [`${reference.subject} ${reference.version} ${reference.name}`, reference])
   )
-  return [...distinct.values()].toSorted(
+  return [...uniqueReferences.values()].toSorted(
     (left, right) => left.subject.localeCompare(right.subject) || left.version - right.version
   )
 }
 
 /** Each part of the data contract is merged from three layers, of which later ones win. */
-const CONTRACT = {
+const CONTRACT_PARTS = {
   metadata: { defaultKey: 'defaultMetadata', overrideKey: 'overrideMetadata', merge: mergeMetadata },
   ruleSet: { defaultKey: 'defaultRuleSet', overrideKey: 'overrideRuleSet', merge: mergeRuleSets }
 } as const
@@ -164,10 +164,10 @@ const CONTRACT = {
 /** The request with the metadata and rules that a registration would store. */
 export function inheritContract(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
   const config = effectiveConfig(state, subject) as Partial<Record<string, JsonObject>>
-  const layered = (part: keyof typeof CONTRACT): JsonObject | null => {
-    const { defaultKey, overrideKey, merge } = CONTRACT[part]
+  const mergeLayers = (part: keyof typeof CONTRACT_PARTS): JsonObject | null => {
+    const { defaultKey, overrideKey, merge } = CONTRACT_PARTS[part]
     const layers = [config[defaultKey], request[part] ?? state.latest(subject)?.[part], config[overrideKey]]
     return layers.reduce<JsonObject | null>((merged, layer = null) => merge(merged, layer), null)
   }
-  return { ...request, metadata: layered('metadata'), ruleSet: layered('ruleSet') }
+  return { ...request, metadata: mergeLayers('metadata'), ruleSet: mergeLayers('ruleSet') }
 }

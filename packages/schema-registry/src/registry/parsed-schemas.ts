@@ -52,12 +52,12 @@ export class ParsedSchemas {
 
   /** Parses a registered schema. Throws RegistryError if an imported schema cannot be parsed. */
   get(version: SchemaVersion, state: RegistryState): ParsedSchema {
-    const known = this.#cache.get(version)
-    const schema = known ?? this.parse(version, version.subject, state)
+    const cachedSchema = this.#cache.get(version)
+    const schema = cachedSchema ?? this.parse(version, version.subject, state)
     // A Map keeps insertion order, so its first entry is the least recently used.
     this.#cache.delete(version)
     this.#cache.set(version, schema)
-    if (known === undefined) this.#cachedChars += version.schema.length
+    if (cachedSchema === undefined) this.#cachedChars += version.schema.length
     for (const oldest of this.#cache.keys()) {
       if (this.#cache.size <= CACHE_ENTRIES_MAX && this.#cachedChars <= CACHE_CHARS_MAX) break
       this.#cache.delete(oldest)
@@ -92,20 +92,20 @@ export class ParsedSchemas {
     state: RegistryState
   ): Map<string, string> {
     const texts = new Map<string, string>()
-    const follow = (list: readonly SchemaReference[], parent: string, depth: number): void => {
+    const collectReferences = (list: readonly SchemaReference[], parent: string, depth: number): void => {
       if (depth > DEPTH_MAX) throw errors.invalidSchema(`the chain of references is longer than ${DEPTH_MAX}`)
       for (const { name, subject: target, version } of list) {
         if (texts.has(name)) continue
-        const full = relativeTo(parent, target)
-        const found = state.resolveVersion(full, version)
-        if (found === undefined) {
+        const qualifiedSubject = relativeTo(parent, target)
+        const referencedVersion = state.resolveVersion(qualifiedSubject, version)
+        if (referencedVersion === undefined) {
           throw errors.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
         }
-        follow(found.references, full, depth + 1)
-        texts.set(name, found.schema)
+        collectReferences(referencedVersion.references, qualifiedSubject, depth + 1)
+        texts.set(name, referencedVersion.schema)
       }
     }
-    follow(references, subject, 0)
+    collectReferences(references, subject, 0)
     return texts
   }
 
@@ -122,7 +122,7 @@ export function parseSource({ schemaType, schema, references }: SchemaSource, is
   return rejectingInvalid(format.type, () => format.parse(schema, references, isNew))
 }
 
-/** Turns SchemaInvalid into the response 42201. */
+/** Runs `work`, and converts SchemaInvalid to a RegistryError with code 42201 (invalid schema). */
 export function rejectingInvalid<T>(type: SchemaType, work: () => T): T {
   try {
     return work()

@@ -37,23 +37,23 @@ export class RecordCheck {
 
   /** Null if the field is valid. */
   problemOf(field: CheckedField): string | null {
-    const found = this.#locate(field)
-    if (found === null || typeof found === 'string') return found
+    const lookupResult = this.#resolveSchema(field)
+    if (lookupResult === null || typeof lookupResult === 'string') return lookupResult
     try {
-      this.#schemas.get(found.version, this.#state).checkPayload(found.payload)
+      this.#schemas.get(lookupResult.version, this.#state).checkPayload(lookupResult.payload)
       return null
     } catch (error) {
-      return payloadProblemOf(error as Error, found.version.id)
+      return payloadProblemOf(error as Error, lookupResult.version.id)
     }
   }
 
   /** Like `problemOf`, but a large or costly payload is returned as a task for a worker thread. */
   problemOrTask(field: CheckedField): string | PayloadTask | null {
-    const found = this.#locate(field)
-    if (found === null || typeof found === 'string') return found
-    const { version, payload } = found
+    const lookupResult = this.#resolveSchema(field)
+    if (lookupResult === null || typeof lookupResult === 'string') return lookupResult
+    const { version, payload } = lookupResult
     try {
-      if (payload.length <= EVENT_LOOP_BYTES_MAX && this.#validateOnEventLoop(found)) return null
+      if (payload.length <= EVENT_LOOP_BYTES_MAX && this.#validateOnEventLoop(lookupResult)) return null
       const source = this.#schemas.source(version, version.subject, this.#state)
       // Copied, because posting a view would send the whole batch to the thread.
       return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
@@ -74,11 +74,11 @@ export class RecordCheck {
   }
 
   /** Returns the payload to validate, an error message for an invalid id, or null if only the id is checked. */
-  #locate({ subject, bytes, header, checksPayload }: CheckedField): PayloadWithSchema | string | null {
-    const id = this.#idIn(header ?? bytes, subject)
+  #resolveSchema({ subject, bytes, header, checksPayload }: CheckedField): PayloadWithSchema | string | null {
+    const id = this.#readSchemaId(header ?? bytes, subject)
     if (typeof id === 'string') return id
     const versionsWithId = this.#state.byId(contextOf(subject), id)
-    const version = versionsWithId.find(each => each.subject === subject && !each.isDeleted)
+    const version = versionsWithId.find(candidate => candidate.subject === subject && !candidate.isDeleted)
     if (version === undefined) {
       return versionsWithId.length === 0
         ? `schema ${id} not found`
@@ -90,7 +90,7 @@ export class RecordCheck {
   }
 
   /** The schema id, or an error message. */
-  #idIn(bytes: Uint8Array, subject: string): number | string {
+  #readSchemaId(bytes: Uint8Array, subject: string): number | string {
     const { buffer, byteOffset } = bytes
     if (bytes[0] === MAGIC_ID && bytes.length >= ID_BYTES) return new DataView(buffer, byteOffset).getInt32(1)
     if (bytes[0] !== MAGIC_GUID || bytes.length < GUID_BYTES)

@@ -9,13 +9,13 @@ type CodecFactory = (schema: WrittenSchema, options?: CodecOptions) => RecordCod
 export class RecordReader {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
-  readonly #protobuf: CodecFactory
+  readonly #createProtobufCodec: CodecFactory
   readonly #codecs = new Map<SchemaVersion, RecordCodec>()
 
-  constructor(schemas: ParsedSchemas, state: RegistryState, protobuf: CodecFactory) {
+  constructor(schemas: ParsedSchemas, state: RegistryState, createProtobufCodec: CodecFactory) {
     this.#schemas = schemas
     this.#state = state
-    this.#protobuf = protobuf
+    this.#createProtobufCodec = createProtobufCodec
   }
 
   /** Null if the schema is unknown, does not match the payload, or is a JSON Schema, whose payload is already JSON. */
@@ -31,14 +31,14 @@ export class RecordReader {
   }
 
   #codecOf(version: SchemaVersion): RecordCodec {
-    const known = this.#codecs.get(version)
-    if (known !== undefined) return known
+    const cachedCodec = this.#codecs.get(version)
+    if (cachedCodec !== undefined) return cachedCodec
     const source = this.#schemas.source(version, version.subject, this.#state)
-    // The console has no place for a warning: it shows the bytes instead of a value that may be incomplete.
+    // Treat warnings as errors, so that the console shows the raw bytes instead of a possibly incomplete value.
     const warn = (text: string): never => {
       throw new Error(text)
     }
-    const codec = this.#protobuf(source, { warn })
+    const codec = this.#createProtobufCodec(source, { warn })
     this.#codecs.set(version, codec)
     return codec
   }

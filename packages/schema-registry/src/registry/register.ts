@@ -38,30 +38,33 @@ export class Registration {
   }
 
   /** Throws RegistryError. */
-  register(subject: string, submitted: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
+  register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
     const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
     const request = isImport
-      ? submitted
-      : withVersionProperty(inheritContract(this.#state, subject, inheritText(this.#state, subject, submitted)), next)
-    const verbatim = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
-    if (verbatim !== null) return { records: [], result: registered(verbatim) }
+      ? clientRequest
+      : withVersionProperty(
+          inheritContract(this.#state, subject, inheritText(this.#state, subject, clientRequest)),
+          next
+        )
+    const exactMatch = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
+    if (exactMatch !== null) return { records: [], result: resultForExisting(exactMatch) }
     const candidate = this.candidate(request, subject, options.isNormalized)
-    const known = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)
-    if (known !== null) return { records: [], result: registered(known) }
+    const existingVersion = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)
+    if (existingVersion !== null) return { records: [], result: resultForExisting(existingVersion) }
     this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
     const proposal: Proposal = {
       ...this.#idFor(candidate.request, subject),
       subject,
       mode,
-      version: submitted.version <= 0 ? next : submitted.version,
+      version: clientRequest.version <= 0 ? next : clientRequest.version,
       nextVersion: next,
       problems: () => (isChecked ? this.problems(candidate.parsed, subject, versions, candidate.request) : [])
     }
-    admit(proposal)
+    checkAdmission(proposal)
     const { id, version } = proposal
     const isNew = this.#state.byId(contextOf(subject), id).length === 0
     return {
@@ -70,7 +73,7 @@ export class Registration {
     }
   }
 
-  /** Applies the size limit before it parses. Throws RegistryError. */
+  /** Checks the size limit, and then parses the request. Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     if (this.#lookup.isOversizedAndNew(request, subject)) this.#validateNew(request, subject)
     return this.#lookup.candidate(request, subject, isNormalized)
@@ -81,10 +84,10 @@ export class Registration {
     if (this.#lookup.match(candidate, subject, false) === null) this.#validateNew(candidate.request, subject)
   }
 
-  /** Imported schemas passed the rules of their own registry, which may have been laxer. */
+  /** Applies the strict rules for new schemas, except in IMPORT mode: the source registry may have been less strict. */
   #validateNew(request: SchemaRequest, subject: string): void {
-    const isOff = effectiveConfig(this.#state, subject)['validateNewSchemas'] === false
-    if (!isOff && effectiveMode(this.#state, subject) !== 'IMPORT')
+    const isValidationDisabled = effectiveConfig(this.#state, subject)['validateNewSchemas'] === false
+    if (!isValidationDisabled && effectiveMode(this.#state, subject) !== 'IMPORT')
       this.#schemas.validate(request, subject, this.#state)
   }
 
@@ -98,20 +101,20 @@ export class Registration {
     const group = effectiveConfig(this.#state, subject)['compatibilityGroup']
     const groupOf = (owner: Pick<SchemaRequest, 'metadata'>): unknown =>
       typeof group === 'string' ? member((owner.metadata?.['properties'] ?? {}) as JsonObject, group) : undefined
-    const earlier = versions
+    const earlierVersions = versions
       .filter(version => !version.isDeleted && groupOf(version) === groupOf({ metadata }))
       .toReversed()
       .map(version => ({ version: version.version, schema: () => this.#schemas.get(version, this.#state) }))
     const rules = rulesFor(this.#state, subject)
-    const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlier, rules))
+    const problems = rejectingInvalid(schema.type, () => compatibilityProblems(schema, earlierVersions, rules))
     return problems.length === 0 ? [] : [...problems, `{compatibility: '${rules.level}'}`]
   }
 
-  /** Null unless `found` has the id and version that the request specifies. */
-  #ifIdAndVersionMatch(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
-    if (found === null || (id >= 0 && id !== found.id)) return null
-    const requestedVersion = version === -1 ? this.#state.latest(found.subject)?.version : version
-    return requestedVersion === 0 || requestedVersion === found.version ? found : null
+  /** Null unless `match` has the id and version that the request specifies. */
+  #ifIdAndVersionMatch(match: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
+    if (match === null || (id >= 0 && id !== match.id)) return null
+    const requestedVersion = version === -1 ? this.#state.latest(match.subject)?.version : version
+    return requestedVersion === 0 || requestedVersion === match.version ? match : null
   }
 
   /** The same schema has the same id in all subjects of a context. */
@@ -123,9 +126,9 @@ export class Registration {
       const [owner] = this.#state.byId(context, request.id)
       return { id: request.id, isIdExplicit: true, idOwner: hasType(owner) && owner?.guid === guid ? undefined : owner }
     }
-    const known = this.#state.idOfGuid(context, guid)
-    const isKnown = known !== undefined && hasType(this.#state.byId(context, known)[0])
-    return { id: isKnown ? known : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
+    const existingId = this.#state.idOfGuid(context, guid)
+    const isKnown = existingId !== undefined && hasType(this.#state.byId(context, existingId)[0])
+    return { id: isKnown ? existingId : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
   }
 
   /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
@@ -133,20 +136,20 @@ export class Registration {
     const { schemaType, references, metadata, ruleSet, schema } = request
     const value = { id, schemaType, references, metadata, ruleSet, schema, isDeleted: false }
     const context = contextOf(subject)
-    const replaced = this.#state
+    const replacedVersions = this.#state
       .versions(subject)
-      .filter(old => old.isDeleted && old.id === id && old.version < version)
-      .filter(old => this.#state.referrers(subject, old.version).length === 0)
+      .filter(oldVersion => oldVersion.isDeleted && oldVersion.id === id && oldVersion.version < version)
+      .filter(oldVersion => this.#state.referrers(subject, oldVersion.version).length === 0)
     return [
       ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, exists: true } as const]),
-      ...replaced.map(tombstoneOf),
+      ...replacedVersions.map(tombstoneOf),
       { kind: 'schema', subject, version, value }
     ]
   }
 }
 
-function registered(existing: SchemaVersion): Registered {
-  const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = existing
+function resultForExisting(schemaVersion: SchemaVersion): Registered {
+  const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = schemaVersion
   return { id, version, guid, schemaType, references, metadata, ruleSet, schema, isNew: false, isChecked: false }
 }
 
@@ -192,8 +195,8 @@ const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)
     mode === 'IMPORT' &&
     errors.notPermitted(`'${subject}' is in IMPORT mode, which requires an explicit id`),
   ({ subject, problems }) => {
-    const found = problems()
-    return found.length > 0 && errors.incompatible(subject, found)
+    const incompatibilities = problems()
+    return incompatibilities.length > 0 && errors.incompatible(subject, incompatibilities)
   },
   ({ subject, mode, version, nextVersion }) =>
     version !== nextVersion &&
@@ -206,7 +209,7 @@ const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)
 ]
 
 /** Throws RegistryError. */
-function admit(proposal: Proposal): void {
+function checkAdmission(proposal: Proposal): void {
   for (const check of ADMISSION_CHECKS) {
     const error = check(proposal)
     if (error !== false) throw error

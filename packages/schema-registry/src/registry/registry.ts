@@ -35,7 +35,7 @@ export class Registry {
   readonly #onCorrupt: OnCorrupt
   readonly #onConflict: (conflict: IdConflict) => void
   #view = new View('')
-  #writing: Promise<unknown> = Promise.resolve()
+  #writeQueue: Promise<unknown> = Promise.resolve()
 
   constructor(log: SchemaLog, onCorrupt: OnCorrupt, onConflict: (conflict: IdConflict) => void = () => {}) {
     this.#log = log
@@ -95,8 +95,8 @@ export class Registry {
    * Throws RegistryError.
    */
   write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
-    const result = this.#writing.then(() => this.#write(decide))
-    this.#writing = result.catch(() => undefined)
+    const result = this.#writeQueue.then(() => this.#write(decide))
+    this.#writeQueue = result.catch(() => undefined)
     return result
   }
 
@@ -123,17 +123,17 @@ export class Registry {
     view.nextOffset = await this.#log.read(view.nextOffset, record => this.#apply(view, record))
   }
 
-  #apply(view: View, stored: StoredRecord): void {
-    // A read that fails later must not apply this record twice.
-    view.nextOffset = stored.offset + 1
+  #apply(view: View, storedRecord: StoredRecord): void {
+    // Advance the offset now, so that the retry of a failed read does not apply this record twice.
+    view.nextOffset = storedRecord.offset + 1
     try {
-      const record = decodeRecord(stored)
+      const record = decodeRecord(storedRecord)
       if (record === null) return
-      const conflict = conflictOf(view.state, record, stored.offset)
+      const conflict = conflictOf(view.state, record, storedRecord.offset)
       if (conflict !== null) this.#onConflict(conflict)
-      view.state.apply(record, stored.timestampMs)
+      view.state.apply(record, storedRecord.timestampMs)
     } catch (error) {
-      this.#onCorrupt(stored.offset, error as Error)
+      this.#onCorrupt(storedRecord.offset, error as Error)
     }
   }
 }

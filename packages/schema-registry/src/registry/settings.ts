@@ -22,17 +22,17 @@ const CONFIG_KEYS = [
   'overrideRuleSet'
 ] as const
 
-const NOT_SUPPORTED = ['validateFields', 'validateRules']
+const UNSUPPORTED_SETTINGS = ['validateFields', 'validateRules']
 
 /** The effective config of a subject: each setting comes from the nearest scope that has it. */
 export function effectiveConfig(state: RegistryState, subject: string | null): JsonObject {
   const configs = scopesOf(subject).map(scope => state.config(scope) ?? {})
-  const found = CONFIG_KEYS.flatMap(key => {
+  const entries = CONFIG_KEYS.flatMap(key => {
     // An alias is not inherited.
     const value = (key === 'alias' ? configs.slice(0, 1) : configs).map(config => member(config, key)).find(isSet)
     return value === undefined ? [] : [[key, value] as const]
   })
-  return { compatibilityLevel: DEFAULT_LEVEL, ...Object.fromEntries(found) }
+  return { compatibilityLevel: DEFAULT_LEVEL, ...Object.fromEntries(entries) }
 }
 
 function isSet(value: Json | undefined): boolean {
@@ -58,18 +58,21 @@ export function rulesFor(state: RegistryState, subject: string): CompatibilityRu
 /** A null field unsets the setting; an absent field leaves it unchanged. */
 export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): WritePlan<JsonObject> {
   rejectIfReadOnly(state, subject)
-  const unsupported = NOT_SUPPORTED.find(key => update[key] === true)
-  if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
-  const changed = { ...state.config(subject) } as Record<string, Json>
+  const unsupportedKey = UNSUPPORTED_SETTINGS.find(key => update[key] === true)
+  if (unsupportedKey !== undefined) throw new RegistryError(422, `${unsupportedKey} is not supported`)
+  const newConfig = { ...state.config(subject) } as Record<string, Json>
   for (const key of CONFIG_KEYS) {
     const value = member(update, key === 'compatibilityLevel' ? 'compatibility' : key)
-    if (value !== undefined) changed[key] = checkedSetting(key, value)
+    if (value !== undefined) newConfig[key] = checkedSetting(key, value)
   }
   const value = Object.fromEntries(
-    CONFIG_KEYS.filter(key => isSet(changed[key])).map(key => [key, changed[key] as Json])
+    CONFIG_KEYS.filter(key => isSet(newConfig[key])).map(key => [key, newConfig[key] as Json])
   )
-  const { compatibilityLevel, ...others } = value
-  const result = { ...others, ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }) }
+  const { compatibilityLevel, ...otherSettings } = value
+  const result = {
+    ...otherSettings,
+    ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel })
+  }
   return { records: [{ kind: 'config', subject, value }], result }
 }
 
@@ -104,10 +107,10 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
 }
 
 export function deleteConfig(state: RegistryState, subject: string | null): WritePlan<JsonObject> {
-  const old = ownConfig(state, subject)
-  if (old === undefined) throw errors.subjectNotFound(subject ?? '')
+  const oldConfig = ownConfig(state, subject)
+  if (oldConfig === undefined) throw errors.subjectNotFound(subject ?? '')
   rejectIfReadOnly(state, subject)
-  return { records: [{ kind: 'config', subject, value: null }], result: old }
+  return { records: [{ kind: 'config', subject, value: null }], result: oldConfig }
 }
 
 export function effectiveMode(state: RegistryState, subject: string | null): Mode {
@@ -132,12 +135,14 @@ export function parseMode(value: Json | undefined): Mode | null {
 }
 
 export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): WritePlan<Mode | null> {
-  const old = ownMode(state, subject)
-  if (old === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
+  const oldMode = ownMode(state, subject)
+  if (oldMode === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
   const isContext = parseSubject(subject ?? '').subject === ''
-  const inner = state.scopesWithMode.filter(name => name !== subject && contextOf(name) === contextOf(subject ?? ''))
-  const scopes = [subject, ...(isRecursive && isContext ? inner : [])]
-  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), result: old ?? null }
+  const nestedScopes = state.scopesWithMode.filter(
+    name => name !== subject && contextOf(name) === contextOf(subject ?? '')
+  )
+  const scopes = [subject, ...(isRecursive && isContext ? nestedScopes : [])]
+  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), result: oldMode ?? null }
 }
 
 function rejectIfReadOnly(state: RegistryState, subject: string | null): void {

@@ -1,4 +1,4 @@
-// Costly work on schemas as plain data, so that a thread without the registry state can run it.
+// Describes expensive schema operations as serializable tasks, which a worker thread runs without the registry state.
 import { createHash } from 'node:crypto'
 import type { CompatibilityPolicy, ParsedSchema, SchemaSource } from '../schema/parsed-schema.ts'
 import { PayloadProblem } from '../schema/payload-reader.ts'
@@ -35,23 +35,23 @@ export class SchemaTasks {
 
   run(task: SchemaTask): readonly string[] {
     if (task.kind === 'compare')
-      return comparisonProblems(() => [this.#parsed(task.reader), this.#parsed(task.writer)], task)
+      return comparisonProblems(() => [this.#parseCached(task.reader), this.#parseCached(task.writer)], task)
     try {
-      this.#parsed(task.source).checkPayload(task.payload)
+      this.#parseCached(task.source).checkPayload(task.payload)
       return []
     } catch (error) {
       return [payloadProblemOf(error as Error, task.id)]
     }
   }
 
-  #parsed(source: SchemaSource): ParsedSchema {
+  #parseCached(source: SchemaSource): ParsedSchema {
     const text = JSON.stringify([source.schemaType, source.schema, ...source.references])
     const key = createHash('sha256').update(text).digest('base64')
     const schema = this.#cache.get(key) ?? parseSource(source, false)
     this.#cache.delete(key)
     this.#cache.set(key, schema)
-    const [oldest = ''] = this.#cache.keys()
-    if (this.#cache.size > CACHE_ENTRIES_MAX) this.#cache.delete(oldest)
+    const [oldestKey = ''] = this.#cache.keys()
+    if (this.#cache.size > CACHE_ENTRIES_MAX) this.#cache.delete(oldestKey)
     return schema
   }
 }

@@ -26,38 +26,45 @@ export interface CompatibilityRules {
   readonly policy: CompatibilityPolicy
 }
 
-/** The problems with the first incompatible version of `earlier`, which is newest first; empty if there is none. */
+/** Returns the problems with the newest incompatible version, if any. `earlierVersions` must be sorted newest first. */
 export function compatibilityProblems(
   schema: ParsedSchema,
-  earlier: readonly EarlierVersion[],
+  earlierVersions: readonly EarlierVersion[],
   { level, policy }: CompatibilityRules
 ): string[] {
   if (level === 'NONE') return []
-  const compared = level.endsWith('_TRANSITIVE') ? earlier : earlier.slice(0, 1)
-  for (const { version, schema: parse } of compared) {
-    const old = parse()
-    const problems = old.type === schema.type ? between(schema, old, { level, policy }) : [otherType(schema, old)]
+  const versionsToCheck = level.endsWith('_TRANSITIVE') ? earlierVersions : earlierVersions.slice(0, 1)
+  for (const { version, schema: parse } of versionsToCheck) {
+    const oldSchema = parse()
+    const problems =
+      oldSchema.type === schema.type
+        ? problemsBetween(schema, oldSchema, { level, policy })
+        : [typeChangeMessage(schema, oldSchema)]
     if (problems.length === 0) continue
-    return [...problems, `{oldSchemaVersion: ${version}}`, `{oldSchema: '${shortened(old.canonical)}'}`]
+    return [...problems, `{oldSchemaVersion: ${version}}`, `{oldSchema: '${truncate(oldSchema.canonical)}'}`]
   }
   return []
 }
 
-function between(schema: ParsedSchema, old: ParsedSchema, { level, policy }: CompatibilityRules): string[] {
+function problemsBetween(
+  schema: ParsedSchema,
+  oldSchema: ParsedSchema,
+  { level, policy }: CompatibilityRules
+): string[] {
   const problems: string[] = []
   if (!level.startsWith('BACKWARD')) {
-    problems.push(...old.findings(schema, policy).map(finding => findingText(finding, 'old', 'new')))
+    problems.push(...oldSchema.findings(schema, policy).map(finding => findingText(finding, 'old', 'new')))
   }
   if (!level.startsWith('FORWARD')) {
-    problems.push(...schema.findings(old, policy).map(finding => findingText(finding, 'new', 'old')))
+    problems.push(...schema.findings(oldSchema, policy).map(finding => findingText(finding, 'new', 'old')))
   }
   return problems
 }
 
-function otherType(schema: ParsedSchema, old: ParsedSchema): string {
-  return `the schema type changed from ${old.type} to ${schema.type}`
+function typeChangeMessage(schema: ParsedSchema, oldSchema: ParsedSchema): string {
+  return `the schema type changed from ${oldSchema.type} to ${schema.type}`
 }
 
-function shortened(text: string): string {
+function truncate(text: string): string {
   return text.length <= OLD_SCHEMA_CHARS_MAX ? text : `${text.slice(0, OLD_SCHEMA_CHARS_MAX)}...`
 }

@@ -12,19 +12,19 @@ export interface Decimal {
 /** Null for text that is not a decimal number. */
 export function decimalOf(text: string): Decimal | null {
   const match = text.length > DIGITS_MAX ? null : /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/.exec(text)
-  const [, sign = '', whole = '', fraction = '', power = '0'] = match ?? []
-  const digits = whole + fraction
+  const [, sign = '', integerPart = '', fraction = '', power = '0'] = match ?? []
+  const digits = integerPart + fraction
   if (digits === '') return null
   let end = digits.length
   while (digits[end - 1] === '0') end--
   if (end === 0) return { units: 0n, exponent: 0 }
-  return { units: BigInt(sign + digits.slice(0, end)), exponent: Number(power) + whole.length - end }
+  return { units: BigInt(sign + digits.slice(0, end)), exponent: Number(power) + integerPart.length - end }
 }
 
 export function compareDecimals(left: Decimal, right: Decimal): number {
-  const scaled = (own: Decimal, other: Decimal): bigint =>
-    own.units * powerOfTen(Math.min(own.exponent - other.exponent, bitsOf(other)))
-  return Math.sign(Number(scaled(left, right) - scaled(right, left)))
+  const alignUnits = (value: Decimal, other: Decimal): bigint =>
+    value.units * powerOfTen(Math.min(value.exponent - other.exponent, bitsOf(other)))
+  return Math.sign(Number(alignUnits(left, right) - alignUnits(right, left)))
 }
 
 export function isMultipleOf(value: Decimal, step: Decimal): boolean {
@@ -48,7 +48,10 @@ export function decimalText(units: bigint, scale: number): string {
   return `${units < 0n ? '-' : ''}${digits.slice(0, point)}${scale > 0 ? '.' : ''}${digits.slice(point)}`
 }
 
-/** Scaling another number by a larger power of ten changes neither its order to `units` nor its divisibility by it. */
+/**
+ * The bit length of `units`. It caps a scaling exponent, because a larger exponent changes neither a comparison with
+ * `units` nor divisibility by `units`.
+ */
 function bitsOf({ units }: Decimal): number {
   return units.toString(2).length
 }
@@ -59,9 +62,9 @@ function powerOfTen(exponent: number): bigint {
 
 /** Big-endian two's complement, in the fewest bytes or in `size`. Null if `size` is too small. */
 export function twosComplement(value: bigint, size?: number): Buffer | null {
-  const needed = Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
-  const length = size ?? needed
-  return length < needed
+  const requiredBytes = Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
+  const length = size ?? requiredBytes
+  return length < requiredBytes
     ? null
     : Buffer.from(
         BigInt.asUintN(length * 8, value)
@@ -75,7 +78,7 @@ export function fromTwosComplement(bytes: Buffer): bigint {
   return BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`))
 }
 
-/** A float as JSON, which has no NaN and no infinity, and whose printers drop the sign of zero. */
+/** Formats a float as JSON. NaN and infinities become strings, and negative zero keeps its sign. */
 export function floatText(value: number): string {
   if (!Number.isFinite(value)) return `"${value}"`
   return Object.is(value, -0) ? '-0.0' : String(value)
@@ -84,8 +87,8 @@ export function floatText(value: number): string {
 /** The number with the fewest digits that is stored as the same 32-bit float. */
 export function shortestFloat(value: number): number {
   for (let digits = 1; digits <= 9 && value !== 0; digits++) {
-    const short = Number(value.toPrecision(digits))
-    if (Math.fround(short) === value) return short
+    const roundedValue = Number(value.toPrecision(digits))
+    if (Math.fround(roundedValue) === value) return roundedValue
   }
   return value
 }

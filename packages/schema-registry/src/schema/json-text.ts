@@ -27,15 +27,15 @@ const exactJson = JSON as unknown as {
 export function parseJson(text: string): Json {
   checkDepth(text)
   // A reviver makes parsing several times slower, and short integers need none.
-  return /[:,[]\s*-?\d+[.eE]|\d{16}|-0|^\s*-?\d/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+  return /[:,[]\s*-?\d+[.eE]|\d{16}|-0|^\s*-?\d/.test(text) ? parsePreservingDigits(text) : (JSON.parse(text) as Json)
 }
 
 /** Keeps the value of each number, but not its spelling. Faster than `parseJson`. */
 export function parseJsonValue(text: string): Json {
-  return /\d[\d.]{15}|\d[eE][+-]?\d{3}/.test(text) ? withDigits(text) : (JSON.parse(text) as Json)
+  return /\d[\d.]{15}|\d[eE][+-]?\d{3}/.test(text) ? parsePreservingDigits(text) : (JSON.parse(text) as Json)
 }
 
-function withDigits(text: string): Json {
+function parsePreservingDigits(text: string): Json {
   return exactJson.parse(text, (_key, value, { source }) =>
     typeof value === 'number' && source !== undefined && String(value) !== source ? exactJson.rawJSON(source) : value
   ) as Json
@@ -68,8 +68,9 @@ export function writeJavaJson(value: Json): string {
 }
 
 function javaDouble(value: number): string {
-  const size = Math.abs(value)
-  if (size === 0 || (size >= 1e-3 && size < 1e7)) return Number.isInteger(value) ? `${value}.0` : String(value)
+  const magnitude = Math.abs(value)
+  if (magnitude === 0 || (magnitude >= 1e-3 && magnitude < 1e7))
+    return Number.isInteger(value) ? `${value}.0` : String(value)
   const [digits = '', exponent = ''] = value.toExponential().split('e')
   return `${digits.includes('.') ? digits : `${digits}.0`}E${Number(exponent)}`
 }

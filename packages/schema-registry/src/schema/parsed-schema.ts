@@ -12,7 +12,7 @@ export interface ParsedSchema {
   readonly canonical: string
   /** The canonical text without insignificant differences, such as the order of properties. */
   normalized(): string
-  /** Equal for two spellings of one schema whose normalized texts may differ. Never stored. */
+  /** A comparison key that is equal for equivalent schemas, even if their normalized texts differ. Never stored. */
   identity?(): string
   /** The canonical text without the differences between the registries and releases that may have stored it. */
   portable?(): string
@@ -60,11 +60,11 @@ export interface Finding {
 export const FINDINGS_MAX = 100
 
 /** The maximum number of names that a description lists. */
-const LISTED_MAX = 20
+const LISTED_NAMES_MAX = 20
 
 export function listText<T>(items: readonly T[], nameOf: (item: T) => string = String): string {
-  const listed = items.slice(0, LISTED_MAX).map(nameOf).join(', ')
-  return items.length > LISTED_MAX ? `${listed} and ${items.length - LISTED_MAX} more` : listed
+  const names = items.slice(0, LISTED_NAMES_MAX).map(nameOf).join(', ')
+  return items.length > LISTED_NAMES_MAX ? `${names} and ${items.length - LISTED_NAMES_MAX} more` : names
 }
 
 export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {

@@ -3,7 +3,9 @@
 /** The nesting limit of a payload, which bounds recursion. */
 export const DEPTH_MAX = 500
 
-/** Values without bytes, such as records of nulls, can multiply exponentially. */
+/**
+ * Limits the values in a payload, because nested zero-byte values, such as records of nulls, can grow exponentially.
+ */
 const VALUES_BASE = 100_000
 const VALUES_PER_BYTE = 20
 
@@ -20,7 +22,7 @@ export class TooCostly extends Error {
   override readonly name = 'TooCostly'
 }
 
-const TEXT = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const UTF8_DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** A sequential reader. Its errors name the field at `path`. */
 export class PayloadReader {
@@ -28,7 +30,7 @@ export class PayloadReader {
   readonly #bytes: Uint8Array
   readonly #end: number
   position: number
-  #values = 0
+  #valueCount = 0
 
   constructor(bytes: Uint8Array, position = 0, end = bytes.length) {
     this.#bytes = bytes
@@ -56,10 +58,10 @@ export class PayloadReader {
   }
 
   text(byteCount: number): string {
-    const from = this.position
+    const start = this.position
     this.skip(byteCount)
     try {
-      return TEXT.decode(this.#bytes.subarray(from, this.position))
+      return UTF8_DECODER.decode(this.#bytes.subarray(start, this.position))
     } catch {
       return this.fail('invalid UTF-8')
     }
@@ -85,7 +87,7 @@ export class PayloadReader {
   /** Runs `step` with the field appended to the error path. */
   within(name: string | number, step: () => void): void {
     if (this.path.length >= DEPTH_MAX) this.fail(`nested more than ${DEPTH_MAX} levels deep`)
-    if (++this.#values > VALUES_BASE + VALUES_PER_BYTE * this.#end)
+    if (++this.#valueCount > VALUES_BASE + VALUES_PER_BYTE * this.#end)
       this.fail('too many values for the size of the payload')
     this.path.push(name)
     step()

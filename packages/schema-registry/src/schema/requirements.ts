@@ -45,38 +45,38 @@ export function violation(rule: string, path: string, describe: Finding['describ
 /** Empty if `root` is compatible. A cycle of pairs is compatible unless it depends on a violation. */
 export function unmetRequirements<T>(root: Pair<T>, requirementsOf: RequirementsOf<T>): Finding[] {
   const byReader = new Map<T, Map<T, Vertex<T>>>()
-  /** The edges that need a target. */
-  const pending: Edge<T>[] = []
+  /** The requirements whose next alternative must be evaluated. */
+  const pendingEdges: Edge<T>[] = []
   let steps = 0
-  const spend = (more: number): void => {
-    steps += more
+  const spend = (count: number): void => {
+    steps += count
     if (steps > STEPS_MAX) throw new SchemaInvalid(`the comparison exceeds the limit of ${STEPS_MAX} steps`)
   }
   const vertexOf = (pair: Pair<T>): Vertex<T> => {
     spend(1)
     const byWriter = byReader.get(pair.reader) ?? new Map<T, Vertex<T>>()
-    const known = byWriter.get(pair.writer)
-    if (known !== undefined) return known
+    const cachedVertex = byWriter.get(pair.writer)
+    if (cachedVertex !== undefined) return cachedVertex
     const source: Vertex<T> = { edges: [], dependents: [], isIncompatible: false }
     byReader.set(pair.reader, byWriter.set(pair.writer, source))
     for (const requirement of requirementsOf(pair, spend)) {
       const edge = { requirement, source, untried: requirement.anyOf[Symbol.iterator](), targets: [], isMet: true }
       source.edges.push(edge)
-      pending.push(edge)
+      pendingEdges.push(edge)
     }
     return source
   }
   const start = vertexOf(root)
-  for (let edge = pending.pop(); edge !== undefined; edge = pending.pop()) {
+  for (let edge = pendingEdges.pop(); edge !== undefined; edge = pendingEdges.pop()) {
     const next = edge.untried.next()
     if (next.done === true) {
       edge.isMet = false
       edge.source.isIncompatible = true
-      for (const dependent of edge.source.dependents.splice(0)) pending.push(dependent)
+      for (const dependent of edge.source.dependents.splice(0)) pendingEdges.push(dependent)
     } else {
       const target = vertexOf(next.value)
       edge.targets.push(target)
-      if (target.isIncompatible) pending.push(edge)
+      if (target.isIncompatible) pendingEdges.push(edge)
       else target.dependents.push(edge)
     }
   }
@@ -85,20 +85,20 @@ export function unmetRequirements<T>(root: Pair<T>, requirementsOf: Requirements
 
 function findingsOf<T>(root: Vertex<T>): Finding[] {
   const findings: Finding[] = []
-  const [reported, enclosing] = [new Set<Vertex<T>>(), new Set<Vertex<T>>()]
+  const [reportedVertices, ancestors] = [new Set<Vertex<T>>(), new Set<Vertex<T>>()]
   const report = (vertex: Vertex<T>, path: string): void => {
-    if (reported.has(vertex)) return
-    reported.add(vertex)
-    enclosing.add(vertex)
+    if (reportedVertices.has(vertex)) return
+    reportedVertices.add(vertex)
+    ancestors.add(vertex)
     for (const { requirement, targets, isMet } of vertex.edges) {
       // A reference to an enclosing type fails for a reason that is reported at that type.
-      if (isMet || targets.some(target => enclosing.has(target))) continue
+      if (isMet || targets.some(target => ancestors.has(target))) continue
       const { finding, step } = requirement
       if (step !== undefined) for (const target of targets) report(target, path + step)
       if (findings.length === FINDINGS_MAX) break
       if (finding !== undefined) findings.push({ ...finding, path: path + finding.path })
     }
-    enclosing.delete(vertex)
+    ancestors.delete(vertex)
   }
   report(root, '')
   return findings

@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000
 const DATE = String.raw`(?<date>\d{4}-\d\d-\d\d)`
 const TIME = String.raw`(?<hours>[01]\d|2[0-3]):(?<minutes>[0-5]\d)(?::(?<seconds>[0-5]\d)(?:[.,](?<fraction>\d{1,18}))?)?`
 const ZONE = String.raw` ?(?:Z|(?<sign>[+-])(?<zoneHours>[01]\d|2[0-3])(?::?(?<zoneMinutes>[0-5]\d))?)`
-const FORMS: Readonly<Record<TimeKind, readonly [RegExp, example: string]>> = {
+const TIME_FORMATS: Readonly<Record<TimeKind, readonly [RegExp, example: string]>> = {
   date: [new RegExp(`^${DATE}$`), '2026-01-31'],
   time: [new RegExp(`^${TIME}$`), '23:59:58.5'],
   timestamp: [new RegExp(`^${DATE}[T ]${TIME}${ZONE}$`, 'i'), '2026-01-31T23:59:58Z, with its zone'],
@@ -22,7 +22,7 @@ const FORMS: Readonly<Record<TimeKind, readonly [RegExp, example: string]>> = {
 
 /** Throws an error that shows the expected form. */
 export function parseTime(text: string, { kind, places }: TimeUnit): bigint {
-  const [pattern, example] = FORMS[kind]
+  const [pattern, example] = TIME_FORMATS[kind]
   const parts = pattern.exec(text)?.groups
   const { date = '1970-01-01', fraction = '', sign } = parts ?? {}
   const dayMs = Date.parse(date)

@@ -20,7 +20,7 @@ const UNION_BUCKETS: Partial<Record<AvroType['kind'], string>> = {
   record: 'map'
 }
 
-export function avroTypeScript(type: AvroType, declared: Declarations): string {
+export function avroTypeScript(type: AvroType, declarations: Declarations): string {
   switch (type.kind) {
     case 'null':
     case 'boolean':
@@ -35,36 +35,36 @@ export function avroTypeScript(type: AvroType, declared: Declarations): string {
     case 'fixed':
       return 'Uint8Array'
     case 'array':
-      return `${operand(avroTypeScript(type.items, declared))}[]`
+      return `${operand(avroTypeScript(type.items, declarations))}[]`
     case 'map':
-      return `Record<string, ${avroTypeScript(type.values, declared)}>`
+      return `Record<string, ${avroTypeScript(type.values, declarations)}>`
     case 'union':
-      return unionOf(type, declared)
+      return unionOf(type, declarations)
     case 'enum':
-      return declared.declare(type, type.name, name => declaredEnum(type, name))
+      return declarations.declare(type, type.name, name => enumDeclaration(type, name))
     case 'record':
-      return declared.declare(type, type.name, name => declaredRecord(type, name, declared))
+      return declarations.declare(type, type.name, name => recordDeclaration(type, name, declarations))
   }
 }
 
 /** If two branches have the same JavaScript type, avsc wraps each value in an object with the branch name. */
-function unionOf({ branches }: AvroUnion, declared: Declarations): string {
-  const isNamed = new Set(branches.map(({ kind }) => UNION_BUCKETS[kind] ?? kind)).size < branches.length
+function unionOf({ branches }: AvroUnion, declarations: Declarations): string {
+  const isWrapped = new Set(branches.map(({ kind }) => UNION_BUCKETS[kind] ?? kind)).size < branches.length
   return union(
     branches.map(branch => {
-      const type = avroTypeScript(branch, declared)
-      return isNamed && branch.kind !== 'null' ? `{ ${propertyName(branchName(branch))}: ${type} }` : type
+      const type = avroTypeScript(branch, declarations)
+      return isWrapped && branch.kind !== 'null' ? `{ ${propertyName(branchName(branch))}: ${type} }` : type
     })
   )
 }
 
-function declaredEnum({ symbols, doc }: AvroEnum, name: string): string {
+function enumDeclaration({ symbols, doc }: AvroEnum, name: string): string {
   return `${comment(doc)}export type ${name} = ${union(symbols.map(symbol => JSON.stringify(symbol)))}\n`
 }
 
-function declaredRecord(record: AvroRecord, name: string, declared: Declarations): string {
+function recordDeclaration(record: AvroRecord, name: string, declarations: Declarations): string {
   const fields = record.fields.map(({ name: field, type, doc }) => {
-    return `${comment(doc, '  ')}  ${propertyName(field)}: ${avroTypeScript(type, declared)}\n`
+    return `${comment(doc, '  ')}  ${propertyName(field)}: ${avroTypeScript(type, declarations)}\n`
   })
   return `${comment(record.doc ?? `Avro: ${fullName(record)}`)}export interface ${name} {\n${fields.join('')}}\n`
 }

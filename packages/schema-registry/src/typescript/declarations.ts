@@ -5,12 +5,12 @@ const IDENTIFIER = /^[A-Za-z_$][\w$]*$/
 export class Declarations {
   readonly #texts = new Map<string, string>()
   readonly #names = new Map<object, string>()
-  readonly #open = new Set<object>()
+  readonly #inProgressTypes = new Set<object>()
 
   /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
   declare(owner: object, preferredName: string, write: (name: string) => string): string {
-    const known = this.#names.get(owner)
-    if (known !== undefined) return known
+    const existingName = this.#names.get(owner)
+    if (existingName !== undefined) return existingName
     const name = this.#unusedName(pascalCase(preferredName))
     this.#names.set(owner, name)
     this.#texts.set(name, '')
@@ -24,10 +24,10 @@ export class Declarations {
 
   /** For anonymous types: a recursive reference becomes `unknown`. */
   within(owner: object, write: () => string): string {
-    if (this.#open.has(owner)) return 'unknown'
-    this.#open.add(owner)
+    if (this.#inProgressTypes.has(owner)) return 'unknown'
+    this.#inProgressTypes.add(owner)
     const text = write()
-    this.#open.delete(owner)
+    this.#inProgressTypes.delete(owner)
     return text
   }
 
@@ -36,9 +36,9 @@ export class Declarations {
   }
 
   #unusedName(name: string): string {
-    let free = name
-    for (let number = 2; this.#texts.has(free); number++) free = `${name}${number}`
-    return free
+    let candidate = name
+    for (let suffix = 2; this.#texts.has(candidate); suffix++) candidate = `${name}${suffix}`
+    return candidate
   }
 }
 

@@ -14,17 +14,18 @@ export type DescribedSchema = SchemaSource
  */
 export function typeScriptOf({ schemaType, schema, references }: DescribedSchema, name: string): string | null {
   if (schemaType === 'PROTOBUF') return null
-  const declared = new Declarations()
-  const add = (type: string): void => void declared.declare({}, name, own => `export type ${own} = ${type}\n`)
+  const declarations = new Declarations()
+  const add = (type: string): void =>
+    void declarations.declare({}, name, typeName => `export type ${typeName} = ${type}\n`)
   if (schemaType === 'AVRO') {
-    const type = avroTypeScript(new ParsedAvro(schema, references, false).root, declared)
+    const type = avroTypeScript(new ParsedAvro(schema, references, false).root, declarations)
     // A schema that is not a record has no declaration of its own.
-    if (!declared.has(type)) add(type)
+    if (!declarations.has(type)) add(type)
   } else {
     const { root } = jsonFormat().parse(schema, references, false) as ParsedJsonSchema
-    // The name is reserved for the root type.
-    const type = jsonTypeScript(root, root.kind === 'combined' ? `${name} part` : name, declared)
-    if (root.kind === 'combined' || !declared.has(type)) add(type)
+    // Give the subschemas of a combined schema another name, because `name` is reserved for the root type.
+    const type = jsonTypeScript(root, root.kind === 'combined' ? `${name} part` : name, declarations)
+    if (root.kind === 'combined' || !declarations.has(type)) add(type)
   }
-  return String(declared)
+  return String(declarations)
 }

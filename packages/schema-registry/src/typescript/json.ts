@@ -3,8 +3,8 @@ import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '..
 import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
-export function jsonTypeScript(node: JsonNode, preferredName: string, declared: Declarations): string {
-  const inner = (part: JsonNode): string => jsonTypeScript(part, preferredName, declared)
+export function jsonTypeScript(node: JsonNode, preferredName: string, declarations: Declarations): string {
+  const typeOfPart = (part: JsonNode): string => jsonTypeScript(part, preferredName, declarations)
   switch (node.kind) {
     case 'anything':
     case 'not':
@@ -20,42 +20,42 @@ export function jsonTypeScript(node: JsonNode, preferredName: string, declared: 
     case 'values':
       return union(node.values.map(literal))
     case 'combined':
-      return declared.within(node, () => combinedType(node, inner))
+      return declarations.within(node, () => combinedType(node, typeOfPart))
     case 'object':
-      return objectType(node, preferredName, declared)
+      return objectType(node, preferredName, declarations)
     case 'array':
-      return declared.within(node, () => arrayType(node, preferredName, declared))
+      return declarations.within(node, () => arrayType(node, preferredName, declarations))
   }
 }
 
-function combinedType({ how, parts: lazy }: Combined, inner: (part: JsonNode) => string): string {
-  const parts = lazy.map(part => part())
-  if (how !== 'allOf') return union(parts.map(inner))
+function combinedType({ how, parts: lazyParts }: Combined, typeOfPart: (part: JsonNode) => string): string {
+  const parts = lazyParts.map(part => part())
+  if (how !== 'allOf') return union(parts.map(typeOfPart))
   // Literal values are more precise than their type.
   const values = parts.find(({ kind }) => kind === 'values')
-  const types = new Set((values === undefined ? parts : [values]).map(inner))
+  const types = new Set((values === undefined ? parts : [values]).map(typeOfPart))
   types.delete('unknown')
-  const [only = 'unknown', ...others] = types
-  return others.length === 0 ? only : [...types].map(operand).join(' & ')
+  const [firstType = 'unknown', ...otherTypes] = types
+  return otherTypes.length === 0 ? firstType : [...types].map(operand).join(' & ')
 }
 
 function literal(value: Json): string {
   return value !== null && typeof value === 'object' ? 'unknown' : writeJson(value)
 }
 
-function objectType(node: JsonObjectNode, preferredName: string, declared: Declarations): string {
-  const rest = (): string | null => restType(node.additional, `${preferredName} value`, declared)
-  if (node.properties.size === 0) return declared.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
+function objectType(node: JsonObjectNode, preferredName: string, declarations: Declarations): string {
+  const rest = (): string | null => restType(node.additional, `${preferredName} value`, declarations)
+  if (node.properties.size === 0) return declarations.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
   const title = stringMember(node.keywords, 'title') ?? preferredName
-  return declared.declare(node.keywords, title, name => {
+  return declarations.declare(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
-      const type = jsonTypeScript(schema(), `${name} ${property}`, declared)
-      const mark = node.required.has(property) ? '' : '?'
-      return `${comment(descriptionOf(node, property), '  ')}  ${propertyName(property)}${mark}: ${type}\n`
+      const type = jsonTypeScript(schema(), `${name} ${property}`, declarations)
+      const optionalMark = node.required.has(property) ? '' : '?'
+      return `${comment(descriptionOf(node, property), '  ')}  ${propertyName(property)}${optionalMark}: ${type}\n`
     })
-    const open = node.additional === 'closed' ? '' : '  [name: string]: unknown\n'
+    const indexSignature = node.additional === 'closed' ? '' : '  [name: string]: unknown\n'
     const doc = comment(stringMember(node.keywords, 'description'))
-    return `${doc}export interface ${name} {\n${properties.join('')}${open}}\n`
+    return `${doc}export interface ${name} {\n${properties.join('')}${indexSignature}}\n`
   })
 }
 
@@ -65,17 +65,17 @@ function descriptionOf({ keywords }: JsonObjectNode, property: string): string |
   return isObject(schema) ? stringMember(schema, 'description') : null
 }
 
-function arrayType(node: JsonArrayNode, preferredName: string, declared: Declarations): string {
-  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${preferredName} item`, declared)
+function arrayType(node: JsonArrayNode, preferredName: string, declarations: Declarations): string {
+  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${preferredName} item`, declarations)
   if (node.all !== null) return `${operand(item(node.all()))}[]`
-  const rest = restType(node.additional, `${preferredName} item`, declared)
+  const rest = restType(node.additional, `${preferredName} item`, declarations)
   if (node.first.length === 0) return rest === null ? '[]' : `${operand(rest)}[]`
-  const first = node.first.map(schema => `${operand(item(schema()))}?`)
-  return `[${[...first, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
+  const tupleItems = node.first.map(schema => `${operand(item(schema()))}?`)
+  return `[${[...tupleItems, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
 }
 
 /** Null if additional properties are forbidden. */
-function restType(rest: Rest, preferredName: string, declared: Declarations): string | null {
+function restType(rest: Rest, preferredName: string, declarations: Declarations): string | null {
   if (rest === 'closed') return null
-  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declared)
+  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declarations)
 }

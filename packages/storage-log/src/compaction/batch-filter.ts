@@ -60,7 +60,7 @@ export class BatchFilter {
   maxTimestamp = -1
   /** The delete horizon to set on the batch, or −1 if none. */
   newHorizonMs = -1
-  /** One past the last tombstone or marker that has expired and was removed so far; 0: none was. */
+  /** One past the last tombstone or marker that has expired and was removed so far, or 0 if there is none. */
   purgedOffset = 0
   readonly #rules: FilterRules
   #hasTombstone = false
@@ -102,8 +102,8 @@ export class BatchFilter {
     const needsHorizon = this.#hasTombstone || (isDiscardable && isControl)
     // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
     const lacksHorizon = this.#isPurging && needsHorizon && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
-    // A replica that copied an expired horizon would remove a value and its tombstone in one round, and a consumer
-    // that had just read the value would keep it.
+    // Set no delete horizon at or above the purge limit. A lagging replica could fetch an expired horizon and remove a
+    // value and its tombstone in one round, so a consumer that had just read the value would miss the deletion.
     const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
     const retainUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
@@ -119,11 +119,11 @@ export class BatchFilter {
 
   #isRetainedWhenEmpty(batch: StoredBatch): boolean {
     if (batch.lastOffset + 1 === this.#rules.upToOffset) return true
-    const last = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
-    if (last === undefined) return false
-    if (last.lastDataOffset >= 0) return batch.lastOffset === last.lastDataOffset
+    const lastRecord = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
+    if (lastRecord === undefined) return false
+    if (lastRecord.lastDataOffset >= 0) return batch.lastOffset === lastRecord.lastDataOffset
     // Keep the marker that began the producer's epoch, because it fences older epochs.
-    return batch.isControl && batch.producerEpoch === last.producerEpoch
+    return batch.isControl && batch.producerEpoch === lastRecord.producerEpoch
   }
 
   #select(reader: BatchReader, isExpired: boolean): void {
@@ -177,7 +177,7 @@ export interface CompactionStats {
   /** The bytes read while rewriting segments. */
   bytesRead: number
   bytesWritten: number
-  /** Segments that stay as they are for lack of disk space. The counts of records include theirs. */
+  /** The number of segments left uncompacted for lack of disk space. The record counts include their records. */
   segmentsSkipped: number
   recordsRead: number
   recordsKept: number
@@ -187,7 +187,7 @@ export interface CompactionStats {
   abortedDropped: number
   /** The number of commit and abort markers removed. */
   markersDropped: number
-  /** The earliest delete horizon of the tombstones and markers that were kept; −1: none. */
+  /** The earliest delete horizon of the tombstones and markers that were kept, or −1 if there is none. */
   nextHorizonMs: number
   durationMs: number
 }

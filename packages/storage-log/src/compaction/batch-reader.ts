@@ -38,7 +38,7 @@ export interface BatchReaderOptions {
  */
 export class BatchReader {
   readonly batch = new StoredBatch()
-  /** The current batch is `bytes` from `at` on, `batch.sizeBytes` long. */
+  /** The buffer that holds the current batch, which starts at `at` and has `batch.sizeBytes` bytes. */
   bytes: Buffer
   at = 0
   /** Where the current batch begins in the file. */
@@ -47,8 +47,8 @@ export class BatchReader {
   readonly #options: BatchReaderOptions
   readonly #chunk: Buffer
   #file: DiskFile | null = null
-  #until = 0
-  #next = 0
+  #endPosition = 0
+  #nextPosition = 0
   #chunkStart = 0
   #chunkBytes = 0
 
@@ -61,8 +61,8 @@ export class BatchReader {
   /** Continues with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
   begin(file: DiskFile, sizeBytes: number): void {
     this.#file = file
-    this.#until = sizeBytes
-    this.#next = 0
+    this.#endPosition = sizeBytes
+    this.#nextPosition = 0
     this.#chunkStart = 0
     this.#chunkBytes = 0
   }
@@ -71,22 +71,23 @@ export class BatchReader {
    * Advances to the next batch. Returns false at the end of the file. Throws LogCorrupt, DiskError, CompactionStopped.
    */
   next(): boolean {
-    this.position = this.#next
-    const left = this.#until - this.position
-    if (left === 0) return false
-    if (left < HEADER_BYTES) throw this.corrupt('the bytes are not a whole record batch')
-    if (this.position + HEADER_BYTES > this.#chunkStart + this.#chunkBytes) this.#fill()
+    this.position = this.#nextPosition
+    const remainingBytes = this.#endPosition - this.position
+    if (remainingBytes === 0) return false
+    if (remainingBytes < HEADER_BYTES) throw this.corrupt('the bytes are not a whole record batch')
+    if (this.position + HEADER_BYTES > this.#chunkStart + this.#chunkBytes) this.#fillChunk()
     this.bytes = this.#chunk
     this.at = this.position - this.#chunkStart
     this.batch.read(this.bytes, this.at)
     const { sizeBytes } = this.batch
-    if (!this.batch.isPlausible || sizeBytes > left) throw this.corrupt('the bytes are not a whole record batch')
+    if (!this.batch.isPlausible || sizeBytes > remainingBytes)
+      throw this.corrupt('the bytes are not a whole record batch')
     if (sizeBytes > this.#options.batchBytesMax) throw this.corrupt(`a batch cannot have ${sizeBytes} bytes`)
-    if (this.position + sizeBytes > this.#chunkStart + this.#chunkBytes) this.#loadWhole(sizeBytes)
+    if (this.position + sizeBytes > this.#chunkStart + this.#chunkBytes) this.#loadBatch(sizeBytes)
     if (computeCrc(this.bytes, this.at, this.at + sizeBytes) !== this.batch.crc) {
       throw this.corrupt('the CRC of the batch is wrong')
     }
-    this.#next = this.position + sizeBytes
+    this.#nextPosition = this.position + sizeBytes
     return true
   }
 
@@ -94,17 +95,17 @@ export class BatchReader {
     return new LogCorrupt({ path: this.#file?.path ?? '', position: this.position, reason, quarantined: null })
   }
 
-  #loadWhole(sizeBytes: number): void {
+  #loadBatch(sizeBytes: number): void {
     this.at = 0
-    if (sizeBytes <= this.#chunk.length) return this.#fill()
+    if (sizeBytes <= this.#chunk.length) return this.#fillChunk()
     this.bytes = Buffer.allocUnsafe(sizeBytes)
     this.#read(this.bytes)
   }
 
-  /** Makes the chunk begin at `position`. */
-  #fill(): void {
+  /** Refills the read buffer from the file, starting at `position`. */
+  #fillChunk(): void {
     this.#chunkStart = this.position
-    this.#chunkBytes = Math.min(this.#chunk.length, this.#until - this.position)
+    this.#chunkBytes = Math.min(this.#chunk.length, this.#endPosition - this.position)
     this.#read(this.#chunk.subarray(0, this.#chunkBytes))
   }
 

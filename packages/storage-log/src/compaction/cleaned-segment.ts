@@ -10,8 +10,8 @@ import { CLEANED_SUFFIX } from './swap-plan.ts'
 /** Index entries hold positions in 31 bits. */
 const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 
-/** One large fsync at the end would hold up the fsyncs of producers on the same filesystem for as long as it takes. */
-const SYNC_BYTES = 4 * 1024 * 1024
+/** The bytes written between fsyncs. One large final fsync would delay produce fsyncs on the same filesystem. */
+const FSYNC_INTERVAL_BYTES = 4 * 1024 * 1024
 
 export interface CleanedSegmentOptions {
   readonly disk: Disk
@@ -20,7 +20,7 @@ export interface CleanedSegmentOptions {
   readonly indexIntervalBytes: number
   /** The maximum total size of the data file and its indexes; see `isTooLarge`. */
   readonly bytesMax: number
-  /** Collects small writes; only one segment uses it at a time. */
+  /** The write buffer. Segments share it, so only one may be written at a time. */
   readonly buffer: Buffer
   readonly hooks: CompactionHooks
 }
@@ -33,11 +33,11 @@ export class CleanedSegment {
   isTooLarge: boolean
   readonly #options: CleanedSegmentOptions
   readonly #file: DiskFile
-  readonly #index = new OffsetIndex()
+  readonly #offsetIndex = new OffsetIndex()
   readonly #timeIndex = new TimeIndex()
   #maxTimestampOffset = -1
   #bytesSinceIndexEntry = 0
-  #buffered = 0
+  #bufferedBytes = 0
   #unsyncedBytes = 0
 
   /** Throws DiskError. */
@@ -48,27 +48,27 @@ export class CleanedSegment {
   }
 
   get indexBytes(): number {
-    return Math.max(this.#index.sizeBytes, this.#timeIndex.sizeBytes)
+    return Math.max(this.#offsetIndex.sizeBytes, this.#timeIndex.sizeBytes)
   }
 
-  /** The batch is `bytes` from `from` to `to`, and is copied or written before this returns. Throws DiskError. */
+  /** Appends the batch in `bytes` between `start` and `end`. The caller may then reuse `bytes`. Throws DiskError. */
   append(
     bytes: Buffer,
-    from: number,
-    to: number,
+    start: number,
+    end: number,
     batch: { readonly lastOffset: number; readonly maxTimestamp: number }
   ): void {
-    const batchBytes = to - from
+    const batchBytes = end - start
     this.isTooLarge ||= this.sizeBytes + batchBytes + 2 * this.indexBytes > this.#options.bytesMax
     if (this.isTooLarge) return
-    if (this.sizeBytes + batchBytes > SEGMENT_BYTES_MAX) throw this.#tooLarge()
-    if (batchBytes > this.#options.buffer.length - this.#buffered) this.#flush()
-    if (batchBytes > this.#options.buffer.length) this.#write(bytes.subarray(from, to), this.sizeBytes)
+    if (this.sizeBytes + batchBytes > SEGMENT_BYTES_MAX) throw this.#tooLargeError()
+    if (batchBytes > this.#options.buffer.length - this.#bufferedBytes) this.#flush()
+    if (batchBytes > this.#options.buffer.length) this.#write(bytes.subarray(start, end), this.sizeBytes)
     else {
-      bytes.copy(this.#options.buffer, this.#buffered, from, to)
-      this.#buffered += batchBytes
+      bytes.copy(this.#options.buffer, this.#bufferedBytes, start, end)
+      this.#bufferedBytes += batchBytes
     }
-    this.#publish(batch.lastOffset - this.#options.baseOffset, batch.maxTimestamp, batchBytes)
+    this.#indexBatch(batch.lastOffset - this.#options.baseOffset, batch.maxTimestamp, batchBytes)
   }
 
   /**
@@ -83,7 +83,7 @@ export class CleanedSegment {
       this.#file.close()
     }
     this.#timeIndex.maybeAppend(this.maxTimestampMs, this.#maxTimestampOffset)
-    this.#saveIndex('index', this.#index.encode())
+    this.#saveIndex('index', this.#offsetIndex.encode())
     this.#saveIndex('timeindex', this.#timeIndex.encode())
     const { baseOffset } = this.#options
     const maxTimestampOffset = this.maxTimestampMs < 0 ? -1 : baseOffset + this.#maxTimestampOffset
@@ -98,13 +98,13 @@ export class CleanedSegment {
     this.#file.close()
   }
 
-  #publish(relativeOffset: number, maxTimestamp: number, batchBytes: number): void {
+  #indexBatch(relativeOffset: number, maxTimestamp: number, batchBytes: number): void {
     if (maxTimestamp > this.maxTimestampMs) {
       this.maxTimestampMs = maxTimestamp
       this.#maxTimestampOffset = relativeOffset
     }
     if (this.#bytesSinceIndexEntry > this.#options.indexIntervalBytes) {
-      this.#index.append(relativeOffset, this.sizeBytes)
+      this.#offsetIndex.append(relativeOffset, this.sizeBytes)
       this.#timeIndex.maybeAppend(this.maxTimestampMs, this.#maxTimestampOffset)
       this.#bytesSinceIndexEntry = 0
     }
@@ -113,17 +113,17 @@ export class CleanedSegment {
   }
 
   #flush(): void {
-    if (this.#buffered === 0) return
-    const part = this.#options.buffer.subarray(0, this.#buffered)
-    this.#write(part, this.sizeBytes - this.#buffered)
-    this.#buffered = 0
+    if (this.#bufferedBytes === 0) return
+    const part = this.#options.buffer.subarray(0, this.#bufferedBytes)
+    this.#write(part, this.sizeBytes - this.#bufferedBytes)
+    this.#bufferedBytes = 0
   }
 
   #write(bytes: Buffer, position: number): void {
     throttleOrStop(this.#options.hooks, bytes.length)
     this.#file.write([bytes], position)
     this.#unsyncedBytes += bytes.length
-    if (this.#unsyncedBytes < SYNC_BYTES) return
+    if (this.#unsyncedBytes < FSYNC_INTERVAL_BYTES) return
     this.#file.syncNow()
     this.#unsyncedBytes = 0
   }
@@ -138,7 +138,7 @@ export class CleanedSegment {
     }
   }
 
-  #tooLarge(): Error {
+  #tooLargeError(): Error {
     const name = logFileName(this.#options.baseOffset, 'log')
     return new RangeError(
       `cleaning ${this.#options.directory}/${name} would make it larger than ${SEGMENT_BYTES_MAX} bytes, because its ` +

@@ -1,4 +1,4 @@
-// Runs one round of compaction on one log, from plain input to plain results, so that it fits a worker thread.
+// Runs one compaction round on one log. Its input and result are serializable, so it can run in a worker thread.
 import { assert, type Clock, type Disk, type TimeSkips } from '@streambus/base'
 import { HEADER_BYTES, readRecordCount } from '@streambus/protocol/records'
 import { logFileName } from '../file-names.ts'
@@ -35,15 +35,15 @@ export interface CompactionInput {
    * limit.
    */
   readonly purgeLimit?: number
-  /** Disk space for the round, which then merges no segments and skips those that do not fit. Default: no limit. */
+  /** The disk space that the round may use. If set, segments are not merged, and those that do not fit are skipped. */
   readonly spareBytes?: number | undefined
-  /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
+  /** The key map's size [log.cleaner.dedupe.buffer.size / log.cleaner.threads]: 24 bytes per key, load factor 0.9. */
   readonly keyMapBytes: number
   /** A random seed, which must be new for every round. */
   readonly hashSeed: HashSeed
   /** Size of one read and of one write [half of log.cleaner.io.buffer.size / log.cleaner.threads]. Default 512 KiB. */
   readonly ioBytes?: number
-  /** The producers of the log at this moment: see `lastRecordsOf`. */
+  /** The last write of each active producer; see `lastRecordsOf`. */
   readonly lastRecords: readonly LastRecord[]
 }
 
@@ -168,7 +168,7 @@ class Round {
       skips: this.#input.skips,
       purgeLimit,
       deleteRetentionMs: config.deleteRetentionMs,
-      lastRecords: new Map(lastRecords.map(each => [each.producerId, each])),
+      lastRecords: new Map(lastRecords.map(lastRecord => [lastRecord.producerId, lastRecord])),
       stats: this.#stats
     })
     const options = {
@@ -180,22 +180,23 @@ class Round {
       buffer: Buffer.allocUnsafe(this.#input.ioBytes ?? IO_BYTES_DEFAULT),
       hooks: this.#hooks
     }
-    const cleanable = segments.filter(segment => segment.baseOffset < range.endOffset)
+    const cleanableSegments = segments.filter(segment => segment.baseOffset < range.endOffset)
     const { spareBytes } = this.#input
     const budget = new SpaceBudget(spareBytes ?? Number.POSITIVE_INFINITY, range.aborted)
-    const groups = spareBytes === undefined ? groupSegments(cleanable, config) : cleanable.map(segment => [segment])
+    const groups =
+      spareBytes === undefined ? groupSegments(cleanableSegments, config) : cleanableSegments.map(segment => [segment])
     for (const group of groups) {
       const last = group.at(-1) as SegmentMetadata
-      const cleaned = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
+      const cleanedGroup = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
       this.#stats.bytesRead = this.#reader.bytesRead - this.#stats.mapBytesRead
-      if (cleaned === 'skipped') {
+      if (cleanedGroup === 'skipped') {
         this.#stats.segmentsSkipped++
         budget.skippedEndOffset = last.endOffset
         filter.stopPurging()
-      } else if (cleaned !== null) {
-        this.#stats.bytesWritten += cleaned.sizeBytes
-        budget.spend(cleaned)
-        onGroup(cleaned)
+      } else if (cleanedGroup !== null) {
+        this.#stats.bytesWritten += cleanedGroup.sizeBytes
+        budget.spend(cleanedGroup)
+        onGroup(cleanedGroup)
       }
     }
   }
@@ -209,10 +210,9 @@ interface BuildMapOptions extends CompactionInput {
 }
 
 /**
- * Puts the keys of the dirty records into the map; aborted ones replace nothing and stay out. Returns the offset below
- * which the map has every key: `upToOffset`, or the end of the last whole batch that fitted. Keys of a batch that
- * fitted in part may stay in the map: they only show that an older record was replaced, which is true. Throws
- * LogCorrupt, DiskError, CompactionStopped.
+ * Adds the keys of dirty, non-aborted records to the map. Returns the offset below which the map has every key:
+ * `upToOffset`, or the end of the last batch that fit completely. Keys of a partly added batch may stay in the map,
+ * because they do supersede older records. Throws LogCorrupt, DiskError, CompactionStopped.
  */
 function buildKeyMap(options: BuildMapOptions): number {
   const { reader, firstDirtyOffset } = options
@@ -257,35 +257,38 @@ function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptio
   return true
 }
 
-/** The files of a cleaned segment and its manifest take whole blocks. */
-const FILES_BYTES = 5 * 4096
+/** Allows one extra filesystem block for each of a cleaned segment's four files and its manifest. */
+const FILE_OVERHEAD_BYTES = 5 * 4096
 
 /**
  * Limits what a round writes on a nearly full disk; segments that do not fit are skipped. All cleaned segments of the
  * round count, because it does not wait until the old files are deleted.
  */
 class SpaceBudget {
-  /** The end offset of the last skipped segment; −1: none was skipped. */
+  /** The end offset of the last skipped segment, or −1 if none was skipped. */
   skippedEndOffset = -1
-  #leftBytes: number
-  readonly #aborted: readonly AbortedRange[]
+  #remainingBytes: number
+  readonly #abortedRanges: readonly AbortedRange[]
 
   constructor(spareBytes: number, aborted: readonly AbortedRange[]) {
-    this.#leftBytes = spareBytes
-    this.#aborted = aborted
+    this.#remainingBytes = spareBytes
+    this.#abortedRanges = aborted
   }
 
   /**
-   * The largest size that the cleaned segment may have with its indexes; negative: it must stay as it is. A cleaned
-   * segment lists no aborted transactions, so one must stay if a skipped segment may have records that it aborts.
+   * The maximum size of the cleaned segment and its indexes, or a negative number if it must not be rewritten. Cleaning
+   * empties the transaction index, so a segment is not rewritten if it has the abort marker for records that may remain
+   * in a skipped segment.
    */
   bytesFor({ baseOffset, endOffset }: SegmentMetadata): number {
     const abortsSkipped = ({ firstOffset, lastOffset }: AbortedRange): boolean =>
       firstOffset < this.skippedEndOffset && lastOffset >= baseOffset && lastOffset < endOffset
-    return this.skippedEndOffset >= 0 && this.#aborted.some(abortsSkipped) ? -1 : this.#leftBytes - FILES_BYTES
+    return this.skippedEndOffset >= 0 && this.#abortedRanges.some(abortsSkipped)
+      ? -1
+      : this.#remainingBytes - FILE_OVERHEAD_BYTES
   }
 
   spend({ sizeBytes, indexBytes }: CleanedGroup): void {
-    this.#leftBytes -= sizeBytes + 2 * indexBytes + FILES_BYTES
+    this.#remainingBytes -= sizeBytes + 2 * indexBytes + FILE_OVERHEAD_BYTES
   }
 }

@@ -15,8 +15,8 @@ export class KeyHash {
   /** The hash of the last `update`, as unsigned words. */
   readonly words = new Uint32Array(4)
   readonly #seed: HashSeed
-  /** v0 … v3, low half before high half. */
-  readonly #v = new Int32Array(8)
+  /** SipHash's 64-bit state words v0 to v3, each stored as its low half followed by its high half. */
+  readonly #state = new Int32Array(8)
 
   constructor(seed: HashSeed) {
     this.#seed = seed
@@ -24,29 +24,29 @@ export class KeyHash {
 
   update(bytes: Buffer, from: number, to: number): void {
     this.#begin()
-    const v = this.#v
+    const v = this.#state
     const length = to - from
-    const tail = from + (length & ~7)
-    for (let at = from; at < tail; at += 8) this.#absorb(bytes.readInt32LE(at), bytes.readInt32LE(at + 4))
+    const tailStart = from + (length & ~7)
+    for (let at = from; at < tailStart; at += 8) this.#absorb(bytes.readInt32LE(at), bytes.readInt32LE(at + 4))
     let low = 0
     let high = length << 24
     for (let i = 0; i < (length & 7); i++) {
-      const byte = bytes[tail + i] as number
+      const byte = bytes[tailStart + i] as number
       if (i < 4) low |= byte << (8 * i)
       else high |= byte << (8 * (i - 4))
     }
     this.#absorb(low, high)
     v[4] = (v[4] as number) ^ 0xee
-    for (let i = 0; i < 4; i++) round(v)
+    for (let i = 0; i < 4; i++) sipRound(v)
     this.#emit(0)
     v[2] = (v[2] as number) ^ 0xdd
-    for (let i = 0; i < 4; i++) round(v)
+    for (let i = 0; i < 4; i++) sipRound(v)
     this.#emit(2)
   }
 
   #begin(): void {
     const [k0, k1, k2, k3] = this.#seed
-    const v = this.#v
+    const v = this.#state
     v[0] = k0 ^ 0x70736575
     v[1] = k1 ^ 0x736f6d65
     v[2] = k2 ^ 0x6e646f6d ^ 0xee
@@ -58,24 +58,24 @@ export class KeyHash {
   }
 
   #absorb(low: number, high: number): void {
-    const v = this.#v
+    const v = this.#state
     v[6] = (v[6] as number) ^ low
     v[7] = (v[7] as number) ^ high
-    round(v)
-    round(v)
+    sipRound(v)
+    sipRound(v)
     v[0] = (v[0] as number) ^ low
     v[1] = (v[1] as number) ^ high
   }
 
   #emit(at: number): void {
-    const v = this.#v
+    const v = this.#state
     this.words[at] = (v[0] as number) ^ (v[2] as number) ^ (v[4] as number) ^ (v[6] as number)
     this.words[at + 1] = (v[1] as number) ^ (v[3] as number) ^ (v[5] as number) ^ (v[7] as number)
   }
 }
 
-/** One SipRound on 64-bit words in halves; a sum carries when its low half came out below a summand. */
-function round(v: Int32Array): void {
+/** One SipRound on 32-bit halves. An addition carries if the low half of the sum is less than that of an operand. */
+function sipRound(v: Int32Array): void {
   let v0l = v[0] as number
   let v0h = v[1] as number
   let v1l = v[2] as number

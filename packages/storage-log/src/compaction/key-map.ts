@@ -13,26 +13,26 @@ const LOAD_FACTOR = 0.9
  */
 export class KeyMap {
   readonly capacity: number
-  readonly #slots: number
+  readonly #slotCount: number
   readonly #hash: KeyHash
   /** The key hashes, four words per slot. */
-  readonly #words: Uint32Array<ArrayBuffer>
-  /** Offset + 1; 0 is an empty slot. */
+  readonly #hashWords: Uint32Array<ArrayBuffer>
+  /** The offset of each slot's key plus 1, so that 0 marks an empty slot. */
   readonly #offsets: Float64Array<ArrayBuffer>
   #size = 0
 
   /** Allocates `bytes` of memory, at least 48. `seed` must be new for every round. */
   constructor(bytes: number, seed: HashSeed) {
-    this.#slots = Math.floor(bytes / KEY_MAP_ENTRY_BYTES)
-    this.capacity = Math.floor(this.#slots * LOAD_FACTOR)
+    this.#slotCount = Math.floor(bytes / KEY_MAP_ENTRY_BYTES)
+    this.capacity = Math.floor(this.#slotCount * LOAD_FACTOR)
     if (!(this.capacity >= 1)) {
       throw new RangeError(
         `a key map of ${bytes} bytes holds no key; give it at least ${KEY_MAP_ENTRY_BYTES * 2} bytes`
       )
     }
     this.#hash = new KeyHash(seed)
-    this.#words = new Uint32Array(this.#slots * 4)
-    this.#offsets = new Float64Array(this.#slots)
+    this.#hashWords = new Uint32Array(this.#slotCount * 4)
+    this.#offsets = new Float64Array(this.#slotCount)
   }
 
   get size(): number {
@@ -40,12 +40,12 @@ export class KeyMap {
   }
 
   get bytes(): number {
-    return this.#slots * KEY_MAP_ENTRY_BYTES
+    return this.#slotCount * KEY_MAP_ENTRY_BYTES
   }
 
   /** Frees the memory now: an idle thread collects no garbage. The map cannot be used afterwards. */
   release(): void {
-    this.#words.buffer.transfer(0)
+    this.#hashWords.buffer.transfer(0)
     this.#offsets.buffer.transfer(0)
   }
 
@@ -54,7 +54,7 @@ export class KeyMap {
     const slot = this.#slotOf(bytes, from, to)
     if (this.#offsets[slot] === 0) {
       if (this.#size >= this.capacity) return false
-      this.#words.set(this.#hash.words, slot * 4)
+      this.#hashWords.set(this.#hash.words, slot * 4)
       this.#size++
     }
     this.#offsets[slot] = offset + 1
@@ -66,19 +66,19 @@ export class KeyMap {
     return (this.#offsets[this.#slotOf(bytes, from, to)] as number) - 1
   }
 
-  /** Where the key is, or the empty slot where it belongs. */
+  /** Returns the slot that holds the key, or the empty slot in which to insert it. */
   #slotOf(bytes: Buffer, from: number, to: number): number {
     this.#hash.update(bytes, from, to)
     const hash = this.#hash.words
-    const words = this.#words
-    let slot = Math.floor(((hash[0] as number) / 2 ** 32) * this.#slots)
+    const words = this.#hashWords
+    let slot = Math.floor(((hash[0] as number) / 2 ** 32) * this.#slotCount)
     // The loop terminates, because the load factor leaves some slots empty.
     while (this.#offsets[slot] !== 0) {
       const at = slot * 4
       const isKey =
         words[at] === hash[0] && words[at + 1] === hash[1] && words[at + 2] === hash[2] && words[at + 3] === hash[3]
       if (isKey) return slot
-      slot = slot + 1 === this.#slots ? 0 : slot + 1
+      slot = slot + 1 === this.#slotCount ? 0 : slot + 1
     }
     return slot
   }

@@ -10,7 +10,7 @@ import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentMeta
 
 /** The inputs of compaction planning that come from outside the log. */
 export interface RoundBounds {
-  /** First dirty offset of the checkpoint; −1: none. */
+  /** The first dirty offset in the cleaner checkpoint, or −1 if there is none. */
   readonly checkpointed: number
   readonly lastStableOffset: number
   readonly highWatermark: number
@@ -42,23 +42,29 @@ export interface PlanRoundOptions extends RoundBounds {
   readonly skips?: TimeSkips
 }
 
-/** Throws LogCorrupt, DiskError: ages of dirty segments may have to be read. */
+/** Plans a compaction round. It may read segment timestamps from disk, so it throws LogCorrupt and DiskError. */
 export function planRound(options: PlanRoundOptions): CompactionRound {
   const { log, segments, nowMs, highWatermark, skips } = options
   const { config, durableEndOffset } = log
-  const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
+  const dirtyStart = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
   const metadataFrom = (dirtyOffset: number): SegmentMetadata[] =>
     segments.map(segment =>
-      backdated(segmentMetadata(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
+      backdateMetadata(segmentMetadata(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
     )
-  const metadata = metadataFrom(dirtyFrom)
-  const plan = planCompaction({ ...options, segments: metadata, firstDirtyOffset: dirtyFrom, durableEndOffset, config })
+  const metadata = metadataFrom(dirtyStart)
+  const plan = planCompaction({
+    ...options,
+    segments: metadata,
+    firstDirtyOffset: dirtyStart,
+    durableEndOffset,
+    config
+  })
   const input = (): RoundInput => ({
     directory: log.directory,
     // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.
     segments: config.retentionMs < 0 ? metadata : metadataFrom(-1),
-    firstDirtyOffset: dirtyFrom,
+    firstDirtyOffset: dirtyStart,
     upToOffset: plan.upToOffset,
     decidedOffset: Math.min(highWatermark, durableEndOffset),
     config,
@@ -70,19 +76,19 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
 }
 
 /** Moves the segment's timestamps back by the time that a test has skipped since, so that compaction sees its age. */
-function backdated(
+function backdateMetadata(
   metadata: SegmentMetadata,
   { firstAppendMs, lastAppendMs }: AppendTimes,
   skips: TimeSkips
 ): SegmentMetadata {
   if (skips === undefined) return metadata
-  const back = (ms: number, appendMs: number | undefined): number =>
+  const backdate = (ms: number, appendMs: number | undefined): number =>
     ms < 0 ? ms : Math.max(0, ms - skippedSinceAppend(skips, appendMs, ms))
   return {
     ...metadata,
-    firstTimestampMs: back(metadata.firstTimestampMs, firstAppendMs),
-    maxTimestampMs: back(metadata.maxTimestampMs, lastAppendMs),
-    lastModifiedMs: back(metadata.lastModifiedMs, lastAppendMs)
+    firstTimestampMs: backdate(metadata.firstTimestampMs, firstAppendMs),
+    maxTimestampMs: backdate(metadata.maxTimestampMs, lastAppendMs),
+    lastModifiedMs: backdate(metadata.lastModifiedMs, lastAppendMs)
   }
 }
 

@@ -78,7 +78,7 @@ export interface CompactionPlan {
   readonly upToOffset: number
   readonly cleanBytes: number
   readonly dirtyBytes: number
-  /** dirty / (clean + dirty); 0 when there is neither. Among due logs the one with the highest ratio goes first. */
+  /** Dirty bytes divided by total bytes, or 0 if there are none. The log with the highest ratio is compacted first. */
   readonly dirtyRatio: number
   /** How far the oldest dirty record is beyond max.compaction.lag.ms; 0 when it is not. */
   readonly overdueMs: number
@@ -90,11 +90,11 @@ export interface CompactionPlan {
  * costs work but loses no data.
  */
 export function firstDirtyOffset(
-  checkpointed: number,
+  checkpointOffset: number,
   log: { readonly logStartOffset: number; readonly logEndOffset: number }
 ): number {
-  const isUsable = checkpointed >= log.logStartOffset && checkpointed <= log.logEndOffset
-  return isUsable ? checkpointed : log.logStartOffset
+  const isUsable = checkpointOffset >= log.logStartOffset && checkpointOffset <= log.logEndOffset
+  return isUsable ? checkpointOffset : log.logStartOffset
 }
 
 /**
@@ -104,7 +104,7 @@ export function firstDirtyOffset(
  */
 export function planCompaction(input: PlanInput): CompactionPlan {
   const { segments, config, nowMs } = input
-  const upToOffset = uncleanableFrom(input)
+  const upToOffset = firstUncleanableOffset(input)
   let cleanBytes = 0
   let dirtyBytes = 0
   let overdueMs = 0
@@ -134,16 +134,16 @@ export function planCompaction(input: PlanInput): CompactionPlan {
 }
 
 /** The first uncleanable offset, rounded down to a segment's base offset. */
-function uncleanableFrom(input: PlanInput): number {
+function firstUncleanableOffset(input: PlanInput): number {
   const { segments } = input
   const active = segments.at(-1)
   if (active === undefined) return 0
   const bound = Math.min(input.lastStableOffset, input.highWatermark, input.durableEndOffset, active.baseOffset)
-  const youngestMs = input.nowMs - Math.max(input.config.minCompactionLagMs, 0)
+  const cutoffMs = input.nowMs - Math.max(input.config.minCompactionLagMs, 0)
   for (const segment of segments) {
     const isDirty = segment.endOffset > input.firstDirtyOffset
     const newestMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.lastModifiedMs
-    const isTooYoung = input.config.minCompactionLagMs > 0 && isDirty && segment.sizeBytes > 0 && newestMs > youngestMs
+    const isTooYoung = input.config.minCompactionLagMs > 0 && isDirty && segment.sizeBytes > 0 && newestMs > cutoffMs
     if (segment === active || segment.endOffset > bound || isTooYoung) return segment.baseOffset
   }
   return active.baseOffset
@@ -164,15 +164,15 @@ export function groupSegments(
   let group: SegmentMetadata[] = []
   let sizeBytes = 0
   let indexBytes = 0
-  let times = NO_TIMES
+  let timeRange = EMPTY_TIME_RANGE
   for (const segment of segments) {
     const first = group[0]
-    const together = timesOf(segment, times)
+    const mergedRange = extendTimeRange(segment, timeRange)
     const fits =
       first !== undefined &&
       sizeBytes + segment.sizeBytes <= config.segmentBytes &&
       indexBytes + segment.indexBytes <= config.indexBytesMax &&
-      together.newestMs - together.oldestMs <= spanMaxMs &&
+      mergedRange.newestMs - mergedRange.oldestMs <= spanMaxMs &&
       // An empty segment has no offsets to index, and would otherwise never be merged.
       (segment.sizeBytes === 0 || segment.endOffset - 1 - first.baseOffset <= INT32_MAX)
     if (!fits) {
@@ -184,7 +184,7 @@ export function groupSegments(
     group.push(segment)
     sizeBytes += segment.sizeBytes
     indexBytes += segment.indexBytes
-    times = fits ? together : timesOf(segment, NO_TIMES)
+    timeRange = fits ? mergedRange : extendTimeRange(segment, EMPTY_TIME_RANGE)
   }
   return groups
 }
@@ -194,13 +194,13 @@ interface TimeRange {
   readonly newestMs: number
 }
 
-const NO_TIMES: TimeRange = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
+const EMPTY_TIME_RANGE: TimeRange = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
 
-function timesOf({ firstTimestampMs, maxTimestampMs }: SegmentMetadata, others: TimeRange): TimeRange {
-  if (maxTimestampMs < 0) return others
+function extendTimeRange({ firstTimestampMs, maxTimestampMs }: SegmentMetadata, range: TimeRange): TimeRange {
+  if (maxTimestampMs < 0) return range
   const firstMs = firstTimestampMs < 0 ? maxTimestampMs : firstTimestampMs
   return {
-    oldestMs: Math.min(others.oldestMs, firstMs, maxTimestampMs),
-    newestMs: Math.max(others.newestMs, maxTimestampMs)
+    oldestMs: Math.min(range.oldestMs, firstMs, maxTimestampMs),
+    newestMs: Math.max(range.newestMs, maxTimestampMs)
   }
 }

@@ -22,7 +22,7 @@ import type { BatchFilter } from './batch-filter.ts'
 import type { BatchReader } from './batch-reader.ts'
 
 /** A new timestamp delta has up to ten bytes, and the record's length may grow by as much as four for it. */
-const GROWTH_MAX = 14
+const RECORD_GROWTH_BYTES_MAX = 14
 
 /**
  * The reader's batch with only the records that the filter keeps, in its own codec. Base offset, last offset, producer,
@@ -33,15 +33,17 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
   const { record, newHorizonMs } = filter
   const shift = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
-  const plain = Buffer.allocUnsafe(record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * GROWTH_MAX))
-  let to = 0
+  const recordBuffer = Buffer.allocUnsafe(
+    record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * RECORD_GROWTH_BYTES_MAX)
+  )
+  let position = 0
   record.rewind(filter.recordCount)
   for (let i = 0; record.next(); i++) {
     if (filter.retainFlags[i] !== 1) continue
-    if (newHorizonMs < 0) to += record.records.copy(plain, to, record.start, record.end)
-    else to = writeShifted(plain, to, record, shift)
+    if (newHorizonMs < 0) position += record.records.copy(recordBuffer, position, record.start, record.end)
+    else position = writeShifted(recordBuffer, position, record, shift)
   }
-  const records = compress(readCodec(bytes, at) ?? 'none', plain.subarray(0, to))
+  const records = compress(readCodec(bytes, at) ?? 'none', recordBuffer.subarray(0, position))
   const result = Buffer.allocUnsafe(HEADER_BYTES + records.length)
   bytes.copy(result, 0, at, at + HEADER_BYTES)
   records.copy(result, HEADER_BYTES)
@@ -68,14 +70,14 @@ export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   return result
 }
 
-/** The record at `record` with `shift` added to its timestamp delta. Returns where it ends. */
+/** Writes the current record with `shift` added to its timestamp delta. Returns the end position in `target`. */
 function writeShifted(target: Buffer, at: number, record: BatchFilter['record'], shift: number): number {
   const zigZag = zigZagOf(record.timestampDelta + shift)
   const bodyBytes = 1 + varintBytes(zigZag) + record.end - record.offsetDeltaAt
-  let to = writeVarint(target, at, bodyBytes * 2)
-  target[to++] = attributesOf(record)
-  to = writeVarint(target, to, zigZag)
-  return to + record.records.copy(target, to, record.offsetDeltaAt, record.end)
+  let position = writeVarint(target, at, bodyBytes * 2)
+  target[position++] = attributesOf(record)
+  position = writeVarint(target, position, zigZag)
+  return position + record.records.copy(target, position, record.offsetDeltaAt, record.end)
 }
 
 /** Returns the record's attributes byte, which follows its length. */
@@ -90,16 +92,16 @@ function zigZagOf(value: number): number {
   return value >= 0 ? value * 2 : -value * 2 - 1
 }
 
-function varintBytes(unsigned: number): number {
+function varintBytes(value: number): number {
   let bytes = 1
-  for (let rest = unsigned; rest >= 128; rest = Math.floor(rest / 128)) bytes++
+  for (let remainder = value; remainder >= 128; remainder = Math.floor(remainder / 128)) bytes++
   return bytes
 }
 
-function writeVarint(target: Buffer, at: number, unsigned: number): number {
-  let rest = unsigned
-  let to = at
-  for (; rest >= 128; rest = Math.floor(rest / 128)) target[to++] = (rest % 128) | 0x80
-  target[to++] = rest
-  return to
+function writeVarint(target: Buffer, at: number, value: number): number {
+  let remainder = value
+  let position = at
+  for (; remainder >= 128; remainder = Math.floor(remainder / 128)) target[position++] = (remainder % 128) | 0x80
+  target[position++] = remainder
+  return position
 }

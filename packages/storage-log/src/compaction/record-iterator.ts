@@ -26,7 +26,7 @@ export class RecordIterator {
   keyBytes = -1
   /** The value length, or −1 for a tombstone. */
   valueBytes = -1
-  #left = 0
+  #remainingRecords = 0
   #reader: BatchReader | null = null
   #cursor = new VarintCursor(this.records)
 
@@ -40,16 +40,16 @@ export class RecordIterator {
     this.rewind(count)
   }
 
-  /** Begins again with the same `count` records. */
+  /** Restarts the iteration over the same batch, which has `count` records. */
   rewind(count: number): void {
-    this.#left = count
+    this.#remainingRecords = count
     this.#cursor = new VarintCursor(this.records)
   }
 
   /** Advances to the next record, or returns false after the last. Throws LogCorrupt if a record is malformed. */
   next(): boolean {
-    if (this.#left === 0) return false
-    this.#left--
+    if (this.#remainingRecords === 0) return false
+    this.#remainingRecords--
     const cursor = this.#cursor
     this.start = cursor.at
     const length = cursor.varint()
@@ -62,9 +62,9 @@ export class RecordIterator {
     this.keyAt = cursor.at
     if (this.keyBytes > 0) cursor.at += this.keyBytes
     this.valueBytes = cursor.varint()
-    const isWithin =
+    const isInBounds =
       length >= 0 && this.end <= this.records.length && cursor.at + Math.max(this.valueBytes, 0) <= this.end
-    if (!isWithin || this.keyBytes < -1 || this.valueBytes < -1) {
+    if (!isInBounds || this.keyBytes < -1 || this.valueBytes < -1) {
       throw (this.#reader as BatchReader).corrupt('the fields of a record do not lie within it')
     }
     cursor.at = this.end
@@ -76,10 +76,10 @@ function recordsOf(reader: BatchReader): Buffer {
   const { bytes, at, batch } = reader
   const codec = readCodec(bytes, at)
   if (codec === undefined) throw reader.corrupt('its compression codec is unknown')
-  const stored = bytes.subarray(at + HEADER_BYTES, at + batch.sizeBytes)
-  if (codec === 'none') return stored
+  const storedBytes = bytes.subarray(at + HEADER_BYTES, at + batch.sizeBytes)
+  if (codec === 'none') return storedBytes
   try {
-    return decompress(codec, stored, DECOMPRESSED_BYTES_MAX)
+    return decompress(codec, storedBytes, DECOMPRESSED_BYTES_MAX)
   } catch (error) {
     if (error instanceof CorruptCompressedData || error instanceof DecompressedTooLarge)
       throw reader.corrupt(error.message)

@@ -15,7 +15,7 @@ export interface RewriteOptions extends Omit<CleanedSegmentOptions, 'baseOffset'
   readonly filter: BatchFilter
 }
 
-/** A cleaned segment that waits for `swapIn`. Plain data: it crosses threads. */
+/** A cleaned segment that waits for `swapIn`. It is plain data, because it is sent between threads. */
 export interface CleanedGroup extends Replacement {
   readonly baseOffset: number
   readonly endOffset: number
@@ -41,18 +41,18 @@ export function rewriteGroup(
   const last = group.at(-1) as SegmentMetadata
   let isWritten = false
   try {
-    const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset })
-    const isChanged = copySegments(group, cleaned, options)
-    const isSame = !isChanged && group.length === 1
-    if (isSame || cleaned.isTooLarge) {
-      cleaned.abandon()
-      return isSame ? null : 'skipped'
+    const output = new CleanedSegment({ ...options, baseOffset: first.baseOffset })
+    const isChanged = copySegments(group, output, options)
+    const isUnchanged = !isChanged && group.length === 1
+    if (isUnchanged || output.isTooLarge) {
+      output.abandon()
+      return isUnchanged ? null : 'skipped'
     }
-    cleaned.finish(last.endOffset)
+    output.finish(last.endOffset)
     const replaced = group.map(segment => segment.baseOffset)
     writeManifest(disk, directory, replaced)
     isWritten = true
-    const { sizeBytes, indexBytes, maxTimestampMs } = cleaned
+    const { sizeBytes, indexBytes, maxTimestampMs } = output
     const { baseOffset } = first
     const replacedBytes = group.map(segment => segment.sizeBytes)
     const metadata = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
@@ -62,8 +62,8 @@ export function rewriteGroup(
   }
 }
 
-/** Copies the kept records into `cleaned`. Returns true if any batch was dropped or changed. */
-function copySegments(group: readonly SegmentMetadata[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
+/** Copies the kept records into `output`. Returns true if any batch was dropped or changed. */
+function copySegments(group: readonly SegmentMetadata[], output: CleanedSegment, options: RewriteOptions): boolean {
   let isChanged = false
   try {
     for (const segment of group) {
@@ -79,29 +79,29 @@ function copySegments(group: readonly SegmentMetadata[], cleaned: CleanedSegment
             throw new LogCorrupt({ path, position, reason, quarantined: null })
           }
           nextOffset = batch.lastOffset + 1
-          if (!copyBatch(cleaned, options)) isChanged = true
+          if (!copyBatch(output, options)) isChanged = true
         }
       })
     }
     return isChanged
   } catch (error) {
-    cleaned.abandon()
+    output.abandon()
     throw error
   }
 }
 
 /** Returns true if the batch was copied unchanged. */
-function copyBatch(cleaned: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
+function copyBatch(output: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
   const { bytes, at, batch } = reader
   const action = filter.decide(reader)
   if (action === 'drop') return false
   if (action === 'copy') {
-    cleaned.append(bytes, at, at + batch.sizeBytes, batch)
+    output.append(bytes, at, at + batch.sizeBytes, batch)
     return true
   }
-  const rebuilt = action === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
-  const stored = new StoredBatch()
-  stored.read(rebuilt, 0)
-  cleaned.append(rebuilt, 0, rebuilt.length, stored)
+  const rebuiltBatch = action === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
+  const batchHeader = new StoredBatch()
+  batchHeader.read(rebuiltBatch, 0)
+  output.append(rebuiltBatch, 0, rebuiltBatch.length, batchHeader)
   return false
 }

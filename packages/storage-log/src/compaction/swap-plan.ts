@@ -6,9 +6,9 @@ import { INDEX_KINDS, logFileName, SEGMENT_KINDS } from '../file-names.ts'
 /** The suffix of a cleaned segment's files until they are swapped in. */
 export const CLEANED_SUFFIX = '.cleaned'
 const SWAP_SUFFIX = '.swap'
-const CLEANED = /^(\d{20})\.(log|index|timeindex|txnindex|swap)\.cleaned$/
-const SWAPPED = /^(\d{20})\.(log|index|timeindex|txnindex)\.swap$/
-const MANIFEST = /^(\d{20})\.swap$/
+const CLEANED_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|swap)\.cleaned$/
+const SWAP_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex)\.swap$/
+const MANIFEST_PATTERN = /^(\d{20})\.swap$/
 
 export type SwapStep =
   | { readonly do: 'rename'; readonly from: string; readonly to: string }
@@ -36,15 +36,15 @@ export function manifestName(baseOffset: number): string {
 }
 
 export function isManifestName(name: string): boolean {
-  return MANIFEST.test(name)
+  return MANIFEST_PATTERN.test(name)
 }
 
 /**
- * Base offsets of the segments that a cleaned one replaces, ascending; the first is also its own. Kafka's checkpoint
- * format with one line per segment and a CRC-32C in the last.
+ * Formats a swap manifest in Kafka's checkpoint format: one line with the base offset of each replaced segment, in
+ * ascending order, and a last line with a CRC-32C. The cleaned segment takes the first base offset.
  */
-export function printManifest(replaced: readonly number[]): string {
-  const rows = replaced.map(base => `replaces ${base}`)
+export function printManifest(baseOffsets: readonly number[]): string {
+  const rows = baseOffsets.map(base => `replaces ${base}`)
   return printRows([...rows, `crc ${crc32c(Buffer.from(rows.join('\n')))}`])
 }
 
@@ -53,9 +53,9 @@ export function parseManifest(text: string): number[] | null {
   const rows = parseRows(text, 2)
   const last = rows?.pop()
   if (rows === null || last === undefined || rows.length === 0) return null
-  const replaced = rows.map(row => Number(row[1]))
-  const isIncreasing = replaced.every((base, i) => Number.isSafeInteger(base) && base > (replaced[i - 1] ?? -1))
-  return isIncreasing && printManifest(replaced) === text ? replaced : null
+  const baseOffsets = rows.map(row => Number(row[1]))
+  const isIncreasing = baseOffsets.every((base, i) => Number.isSafeInteger(base) && base > (baseOffsets[i - 1] ?? -1))
+  return isIncreasing && printManifest(baseOffsets) === text ? baseOffsets : null
 }
 
 /**
@@ -70,12 +70,12 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
   const names = new Set(input.names)
   const steps: SwapStep[] = []
   for (const name of [...names].filter(isManifestName).sort()) {
-    const replaced = parseManifest(input.manifests.get(name) ?? '')
-    const corrupt = replaced === null ? null : missingSegment(replaced, names)
+    const baseOffsets = parseManifest(input.manifests.get(name) ?? '')
+    const corrupt = baseOffsets === null ? null : missingSegment(baseOffsets, names)
     if (corrupt !== null) return { steps: [], corrupt }
-    const data = name.replace(SWAP_SUFFIX, '.log')
-    if (replaced !== null) finish(replaced, names, steps)
-    else if (names.has(data) && names.has(data + CLEANED_SUFFIX)) undo(name, names, steps)
+    const logName = name.replace(SWAP_SUFFIX, '.log')
+    if (baseOffsets !== null) finish(baseOffsets, names, steps)
+    else if (names.has(logName) && names.has(logName + CLEANED_SUFFIX)) undo(name, names, steps)
     else {
       return { steps: [], corrupt: { name, reason: 'the compaction swap manifest is corrupt' } }
     }
@@ -93,8 +93,8 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
   }
   steps.push({ do: 'sync' })
   if (replaced.length > 1) {
-    for (const old of replaced.slice(1)) {
-      for (const kind of SEGMENT_KINDS) remove(logFileName(old, kind), names, steps)
+    for (const oldBaseOffset of replaced.slice(1)) {
+      for (const kind of SEGMENT_KINDS) remove(logFileName(oldBaseOffset, kind), names, steps)
     }
     steps.push({ do: 'sync' })
   }
@@ -103,8 +103,8 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
   steps.push({ do: 'sync' })
 }
 
-function missingSegment(replaced: readonly number[], names: ReadonlySet<string>): SwapRecovery['corrupt'] {
-  const name = logFileName(replaced[0] as number, 'log')
+function missingSegment(baseOffsets: readonly number[], names: ReadonlySet<string>): SwapRecovery['corrupt'] {
+  const name = logFileName(baseOffsets[0] as number, 'log')
   const exists = names.has(name) || names.has(name + CLEANED_SUFFIX)
   return exists
     ? null
@@ -124,21 +124,21 @@ function undo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
 }
 
 function dropUncommitted(names: Set<string>, steps: SwapStep[]): void {
-  const before = steps.length
+  const initialStepCount = steps.length
   for (const name of [...names].sort()) {
-    if (CLEANED.test(name)) remove(name, names, steps)
-    const [, base = '', kind] = SWAPPED.exec(name) ?? []
+    if (CLEANED_FILE_PATTERN.test(name)) remove(name, names, steps)
+    const [, base = '', kind] = SWAP_FILE_PATTERN.exec(name) ?? []
     if (kind !== 'log') continue
     const isMissing = !names.has(`${base}.log`)
-    for (const each of SEGMENT_KINDS) {
-      const swapped = `${base}.${each}${SWAP_SUFFIX}`
-      if (!isMissing) remove(swapped, names, steps)
-      else if (names.has(swapped)) rename(swapped, `${base}.${each}`, names, steps)
-      else remove(`${base}.${each}`, names, steps)
+    for (const fileKind of SEGMENT_KINDS) {
+      const swapName = `${base}.${fileKind}${SWAP_SUFFIX}`
+      if (!isMissing) remove(swapName, names, steps)
+      else if (names.has(swapName)) rename(swapName, `${base}.${fileKind}`, names, steps)
+      else remove(`${base}.${fileKind}`, names, steps)
     }
   }
-  for (const name of names) if (SWAPPED.test(name)) remove(name, names, steps)
-  if (steps.length > before) steps.push({ do: 'sync' })
+  for (const name of names) if (SWAP_FILE_PATTERN.test(name)) remove(name, names, steps)
+  if (steps.length > initialStepCount) steps.push({ do: 'sync' })
 }
 
 function rename(from: string, to: string, names: Set<string>, steps: SwapStep[]): void {

@@ -1,4 +1,4 @@
-// Replaces segments by their compacted version so that a crash at any moment does no harm.
+// Replaces segments by their compacted version in a crash-safe way.
 import { type Disk, mayBeInUse, readWhole, withFile } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
@@ -24,10 +24,10 @@ export interface Replacement {
  * Writes the uncommitted manifest. The cleaned files must already be fsynced. When it returns, the manifest and the
  * names of all these files are durable. Throws DiskError.
  */
-export function writeManifest(disk: Disk, directory: string, replaced: readonly number[]): void {
-  const path = `${directory}/${manifestName(replaced[0] as number)}${CLEANED_SUFFIX}`
+export function writeManifest(disk: Disk, directory: string, baseOffsets: readonly number[]): void {
+  const path = `${directory}/${manifestName(baseOffsets[0] as number)}${CLEANED_SUFFIX}`
   withFile(disk, path, { create: true }, file => {
-    const bytes = Buffer.from(printManifest(replaced))
+    const bytes = Buffer.from(printManifest(baseOffsets))
     file.write([bytes], 0)
     file.truncate(bytes.length)
     file.syncNow()
@@ -48,7 +48,7 @@ export function writeManifest(disk: Disk, directory: string, replaced: readonly 
 export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes }: Replacement): boolean {
   const base = replaced[0] as number
   const areUnchanged =
-    replaced.every((each, i) => disk.sizeOf(`${directory}/${logFileName(each, 'log')}`) === replacedBytes[i]) &&
+    replaced.every((offset, i) => disk.sizeOf(`${directory}/${logFileName(offset, 'log')}`) === replacedBytes[i]) &&
     cleanedPaths(directory, base).every(path => disk.exists(path))
   if (!areUnchanged) {
     dropCleaned(disk, directory, base)
@@ -57,10 +57,13 @@ export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes 
   disk.rename(`${directory}/${manifestName(base)}${CLEANED_SUFFIX}`, `${directory}/${manifestName(base)}`)
   disk.syncDirectory(directory)
   const steps: SwapStep[] = []
-  const names = [manifestName(base), ...replaced.flatMap(each => SEGMENT_KINDS.map(kind => logFileName(each, kind)))]
-  const all = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
-  finish(replaced, new Set(all.filter(name => disk.exists(`${directory}/${name}`))), steps)
-  run(disk, directory, steps)
+  const names = [
+    manifestName(base),
+    ...replaced.flatMap(offset => SEGMENT_KINDS.map(kind => logFileName(offset, kind)))
+  ]
+  const candidateNames = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
+  finish(replaced, new Set(candidateNames.filter(name => disk.exists(`${directory}/${name}`))), steps)
+  executeSteps(disk, directory, steps)
   return true
 }
 
@@ -88,7 +91,7 @@ export function recoverSwaps(disk: Disk, directory: string, names = namesIn(disk
     const path = `${directory}/${corrupt.name}`
     throw new LogCorrupt({ path, position: 0, reason: corrupt.reason, quarantined: null })
   }
-  run(disk, directory, steps)
+  executeSteps(disk, directory, steps)
   return steps.length
 }
 
@@ -110,7 +113,7 @@ function replace(disk: Disk, from: string, to: string): void {
   }
 }
 
-function run(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
+function executeSteps(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
   for (const step of steps) {
     if (step.do === 'rename') replace(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
     else if (step.do === 'remove') disk.unlink(`${directory}/${step.name}`)

@@ -23,7 +23,7 @@ const MARKER_BYTES_MAX = 1024
  * Limits a round's aborted transactions to about 60 MB. Beyond it, the round ends at the next segment boundary, but it
  * always includes one dirty segment so that compaction makes progress.
  */
-const ABORTED_MAX = 1 << 20
+const ABORTED_TRANSACTIONS_MAX = 1 << 20
 
 export interface TransactionScanOptions {
   readonly disk: Disk
@@ -48,12 +48,12 @@ export function findAborted(options: TransactionScanOptions): { aborted: Aborted
   const scan = new TransactionScan(options.upToOffset, options.decidedOffset)
   for (const segment of options.segments) {
     if (segment.baseOffset >= scan.upToOffset && scan.isSettled) break
-    const isOverLimit = scan.aborted.length >= ABORTED_MAX && segment.baseOffset > options.firstDirtyOffset
+    const isOverLimit = scan.aborted.length >= ABORTED_TRANSACTIONS_MAX && segment.baseOffset > options.firstDirtyOffset
     if (isOverLimit && segment.baseOffset < scan.upToOffset) scan.upToOffset = segment.baseOffset
     if (segment.sizeBytes > 0 && !scanFile(options, segment, scan)) break
   }
-  const undecided = scan.firstUndecided
-  const undecidedSegment = options.segments.find(segment => segment.endOffset > undecided)
+  const undecidedOffset = scan.firstUndecided
+  const undecidedSegment = options.segments.find(segment => segment.endOffset > undecidedOffset)
   scan.aborted.sort((a, b) => a.firstOffset - b.firstOffset)
   return {
     aborted: scan.aborted,
@@ -65,8 +65,8 @@ class TransactionScan {
   readonly aborted: AbortedRange[] = []
   upToOffset: number
   readonly decidedOffset: number
-  /** Producer → first offset of the transaction that has data and no marker so far. */
-  readonly #open = new Map<number, number>()
+  /** The first offset of each open transaction, by producer id. */
+  readonly #openTransactions = new Map<number, number>()
 
   constructor(upToOffset: number, decidedOffset: number) {
     this.upToOffset = upToOffset
@@ -74,25 +74,25 @@ class TransactionScan {
   }
 
   get isSettled(): boolean {
-    return this.#open.size === 0
+    return this.#openTransactions.size === 0
   }
 
   get firstUndecided(): number {
     let first = Number.MAX_SAFE_INTEGER
-    for (const offset of this.#open.values()) first = Math.min(first, offset)
+    for (const offset of this.#openTransactions.values()) first = Math.min(first, offset)
     return first
   }
 
   data(batch: StoredBatch): void {
-    const isNew = batch.baseOffset < this.upToOffset && !this.#open.has(batch.producerId)
-    if (isNew) this.#open.set(batch.producerId, batch.baseOffset)
+    const isNew = batch.baseOffset < this.upToOffset && !this.#openTransactions.has(batch.producerId)
+    if (isNew) this.#openTransactions.set(batch.producerId, batch.baseOffset)
   }
 
   marker(batch: StoredBatch, marker: EndMarker | null): void {
     const { producerId, lastOffset } = batch
-    const firstOffset = this.#open.get(producerId)
+    const firstOffset = this.#openTransactions.get(producerId)
     if (marker === null || firstOffset === undefined) return
-    this.#open.delete(producerId)
+    this.#openTransactions.delete(producerId)
     if (marker.isAbort) this.aborted.push({ producerId, firstOffset, lastOffset })
   }
 }
@@ -103,12 +103,12 @@ function scanFile(options: TransactionScanOptions, segment: SegmentMetadata, sca
   return withFile(options.disk, path, { readOnly: true }, file => {
     const scanner = new BatchScanner(file, { from: 0, until: segment.sizeBytes, chunkBytes: SCAN_CHUNK_BYTES })
     const { batch } = scanner
-    let accounted = 0
+    let throttledPosition = 0
     for (let step = scanner.next(); step !== 'end'; step = scanner.next()) {
       const { position } = scanner
-      if (position - accounted >= SCAN_CHUNK_BYTES) {
-        throttleOrStop(options.hooks, position - accounted)
-        accounted = position
+      if (position - throttledPosition >= SCAN_CHUNK_BYTES) {
+        throttleOrStop(options.hooks, position - throttledPosition)
+        throttledPosition = position
       }
       if (step === 'bad') {
         throw new LogCorrupt({ path, position, reason: 'the bytes are not a record batch', quarantined: null })
@@ -133,22 +133,22 @@ function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndM
  * (KIP-98, KIP-534).
  */
 export class TransactionTracker {
-  readonly #aborted: readonly AbortedRange[]
-  #next = 0
+  readonly #abortedRanges: readonly AbortedRange[]
+  #nextAbortedIndex = 0
   /** Producers in the middle of an aborted transaction, and those whose transaction has data. */
   readonly #ongoing = new Set<number>()
-  readonly #withData = new Set<number>()
+  readonly #producersWithData = new Set<number>()
 
   /** `aborted` must be sorted by first offset, as `findAborted` returns it. */
   constructor(aborted: readonly AbortedRange[]) {
-    this.#aborted = aborted
+    this.#abortedRanges = aborted
   }
 
   /** Whether the data batch belongs to an aborted transaction. */
   isAborted(batch: StoredBatch): boolean {
     if (!batch.isTransactional) return false
-    this.#beginUpTo(batch)
-    this.#withData.add(batch.producerId)
+    this.#consumeAbortedUpTo(batch)
+    this.#producersWithData.add(batch.producerId)
     return this.#ongoing.has(batch.producerId)
   }
 
@@ -156,12 +156,12 @@ export class TransactionTracker {
   isMarkerWithoutData(batch: StoredBatch, marker: EndMarker | null): boolean {
     if (marker === null) return false
     this.#ongoing.delete(batch.producerId)
-    return !this.#withData.delete(batch.producerId)
+    return !this.#producersWithData.delete(batch.producerId)
   }
 
-  #beginUpTo(batch: StoredBatch): void {
-    for (; this.#next < this.#aborted.length; this.#next++) {
-      const transaction = this.#aborted[this.#next] as AbortedRange
+  #consumeAbortedUpTo(batch: StoredBatch): void {
+    for (; this.#nextAbortedIndex < this.#abortedRanges.length; this.#nextAbortedIndex++) {
+      const transaction = this.#abortedRanges[this.#nextAbortedIndex] as AbortedRange
       if (transaction.firstOffset > batch.baseOffset) return
       // Skip transactions that ended before the first batch of this pass.
       if (transaction.lastOffset >= batch.baseOffset) this.#ongoing.add(transaction.producerId)

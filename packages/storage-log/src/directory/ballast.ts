@@ -3,7 +3,7 @@ import { createCipheriv } from 'node:crypto'
 import { type Disk, DiskError, type DiskFile, scaledBytes } from '@streambus/base'
 import { isDiskFull, isResourceExhausted } from '../errors.ts'
 
-const FILE = '.ballast'
+const BALLAST_FILE = '.ballast'
 export const BALLAST_BYTES = 1024 * 1024
 
 /**
@@ -74,7 +74,7 @@ export class Ballast {
     let file: DiskFile | null = null
     try {
       file = this.#disk.open(this.#path, { create: true })
-      file.write([incompressible(scaledBytes(BALLAST_BYTES))], 0)
+      file.write([incompressibleBytes(scaledBytes(BALLAST_BYTES))], 0)
       return true
     } catch (error) {
       if (!(error instanceof DiskError) || !isResourceExhausted(error)) throw error
@@ -85,7 +85,7 @@ export class Ballast {
   }
 
   get #path(): string {
-    return `${this.#directory}/${FILE}`
+    return `${this.#directory}/${BALLAST_FILE}`
   }
 
   /** @deprecated Use `isAllocated`. */
@@ -118,7 +118,7 @@ export class Ballast {
  * Pseudorandom bytes, because a sparse file reserves no space, nor do zeros on a compressing file system. A single
  * native call generates them, to keep startup fast.
  */
-function incompressible(sizeBytes: number): Uint8Array {
-  const fixed = new Uint8Array(16)
-  return createCipheriv('aes-128-ctr', fixed, fixed).update(new Uint8Array(sizeBytes))
+function incompressibleBytes(sizeBytes: number): Uint8Array {
+  const zeroKey = new Uint8Array(16)
+  return createCipheriv('aes-128-ctr', zeroKey, zeroKey).update(new Uint8Array(sizeBytes))
 }

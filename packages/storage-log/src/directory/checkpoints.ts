@@ -58,7 +58,7 @@ export function checkpointBytes(rows: readonly string[]): Buffer {
   return Buffer.from(withChecksumLine(printRows(rows)))
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeCheckpoint(disk: Disk, path: string, rows: readonly string[]): void {
   replaceWhole(disk, path, checkpointBytes(rows))
 }
@@ -82,7 +82,7 @@ export function readOffsetCheckpoint(
   return { entries, problem }
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly OffsetEntry[]): void {
   const rows = entries.map(entry => `${entry.topic} ${entry.partition} ${entry.offset}`)
   writeCheckpoint(disk, path, rows)
@@ -99,7 +99,7 @@ export class OffsetCheckpoint {
     const { entries, problem } = readOffsetCheckpoint(disk, path)
     this.problem = problem
     this.#entries = byPartition(entries)
-    this.#write = changed => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, changed))
+    this.#write = newEntries => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, newEntries))
   }
 
   get size(): number {
@@ -116,15 +116,15 @@ export class OffsetCheckpoint {
 
   /** Removes the matching entries, if there are any. `name` is the name of the partition's directory. */
   remove(matches: (entry: OffsetEntry, name: string) => boolean): void {
-    const remaining = [...this.#entries].filter(([name, entry]) => !matches(entry, name))
-    if (remaining.length < this.size) this.#save(new Map(remaining))
+    const remainingEntries = [...this.#entries].filter(([name, entry]) => !matches(entry, name))
+    if (remainingEntries.length < this.size) this.#save(new Map(remainingEntries))
   }
 
   replace(entries: readonly OffsetEntry[]): void {
     this.#save(byPartition(entries))
   }
 
-  /** Memory changes only after the write, which must be retried if the disk was full. */
+  /** Updates memory only after the write succeeds, so that a change that failed on a full disk can be retried. */
   #save(entries: ReadonlyMap<string, OffsetEntry>): void {
     this.#write([...entries.values()])
     this.#entries = entries
@@ -135,18 +135,18 @@ function byPartition(entries: readonly OffsetEntry[]): Map<string, OffsetEntry> 
   return new Map(entries.map(entry => [partitionDirectoryName(entry.topic, entry.partition), entry]))
 }
 
-const PREFIX = '# crc32c '
-const LINE = /^# crc32c ([0-9a-f]{8})\n$/
-const LINE_BYTES = PREFIX.length + 9
+const CRC_PREFIX = '# crc32c '
+const CRC_LINE = /^# crc32c ([0-9a-f]{8})\n$/
+const CRC_LINE_BYTES = CRC_PREFIX.length + 9
 
 /**
- * Appends the line `# crc32c <8 hex digits>`, which covers all preceding bytes. The offsets in small text files decide
+ * Appends the line `# crc32c <8 hex digits>`, which covers all preceding bytes. The offsets in checkpoint files decide
  * what is deleted, truncated or compacted, so a flipped bit must be detected. Kafka's tools reject the extra line, and
  * must not be run on these files.
  */
 export function withChecksumLine(text: string): string {
   const crc = crc32c(Buffer.from(text)).toString(16).padStart(8, '0')
-  return `${text}${PREFIX}${crc}\n`
+  return `${text}${CRC_PREFIX}${crc}\n`
 }
 
 /**
@@ -158,13 +158,13 @@ export function splitChecksumLine(bytes: Buffer): {
   readonly problem: string | null
   readonly hasLine: boolean
 } {
-  const at = bytes.length - LINE_BYTES
-  const line = LINE.exec(bytes.toString('latin1', Math.max(0, at)))
+  const lineStart = bytes.length - CRC_LINE_BYTES
+  const line = CRC_LINE.exec(bytes.toString('latin1', Math.max(0, lineStart)))
   if (line === null) {
-    const problem = `it does not end with a line "${PREFIX}<8 hex digits>": corrupt, or written by another version`
+    const problem = `it does not end with a line "${CRC_PREFIX}<8 hex digits>": corrupt, or written by another version`
     return { text: bytes.toString('utf8'), problem, hasLine: false }
   }
-  const crc = crc32c(bytes.subarray(0, at)).toString(16).padStart(8, '0')
+  const crc = crc32c(bytes.subarray(0, lineStart)).toString(16).padStart(8, '0')
   const problem = crc === line[1] ? null : `its CRC-32C is ${crc}, but its last line has ${line[1]}: it is corrupt`
-  return { text: bytes.toString('utf8', 0, at), problem, hasLine: true }
+  return { text: bytes.toString('utf8', 0, lineStart), problem, hasLine: true }
 }

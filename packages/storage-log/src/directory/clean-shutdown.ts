@@ -1,7 +1,7 @@
 // The clean shutdown marker, which records that a log directory was completely flushed.
 import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
-const FILE = '.kafka_cleanshutdown'
+const MARKER_FILE = '.kafka_cleanshutdown'
 
 /**
  * The marker file shows that all logs of the directory are fsynced and its checkpoints are exact. It is the last write
@@ -36,16 +36,16 @@ export class CleanShutdownMarker {
 
   /** Writes the marker durably. Call it only after all logs are closed cleanly and all checkpoints are written. */
   write(brokerEpoch: number): void {
-    replaceWhole(this.#disk, this.path, Buffer.from(print(brokerEpoch)))
+    replaceWhole(this.#disk, this.path, Buffer.from(formatMarker(brokerEpoch)))
   }
 
   get path(): string {
-    return `${this.#directory}/${FILE}`
+    return `${this.#directory}/${MARKER_FILE}`
   }
 }
 
 /** Formats the marker as Kafka's JSON, plus a checksum field that Kafka ignores. */
-function print(brokerEpoch: number): string {
+function formatMarker(brokerEpoch: number): string {
   const crc = crc32c(Buffer.from(JSON.stringify({ version: 0, brokerEpoch })))
   return JSON.stringify({ version: 0, brokerEpoch, crc32c: crc.toString(16).padStart(8, '0') })
 }
@@ -56,7 +56,7 @@ export function parseCleanMarker(text: string): { brokerEpoch: number } | null {
     const value: unknown = JSON.parse(text)
     if (typeof value !== 'object' || value === null || !('brokerEpoch' in value)) return null
     const brokerEpoch = Number(value.brokerEpoch)
-    return Number.isSafeInteger(brokerEpoch) && print(brokerEpoch) === text ? { brokerEpoch } : null
+    return Number.isSafeInteger(brokerEpoch) && formatMarker(brokerEpoch) === text ? { brokerEpoch } : null
   } catch {
     return null
   }

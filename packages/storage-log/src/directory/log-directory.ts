@@ -17,9 +17,9 @@ import {
 import { CleanShutdownMarker } from './clean-shutdown.ts'
 import { SoleReplicas } from './sole-replicas.ts'
 
-type Checkpointed = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
+type CheckpointedOffsets = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
 
-const NO_OFFSETS: Checkpointed = {}
+const NO_OFFSETS: CheckpointedOffsets = {}
 
 /** The checkpointed offsets of one log. */
 export interface CheckpointedLog {
@@ -60,10 +60,10 @@ export class LogDirectory {
   readonly #disk: Disk
   readonly #lock: { release(): void }
   readonly #recoveryPoints: OffsetCheckpoint
-  readonly #firstDirty: OffsetCheckpoint
+  readonly #firstDirtyOffsets: OffsetCheckpoint
   readonly #logStarts: OffsetCheckpoint
   readonly #highWatermarks: OffsetCheckpoint
-  readonly #alsoCheckpointed: (() => CheckpointedLog)[] = []
+  readonly #additionalLogs: (() => CheckpointedLog)[] = []
   #onJournal: (exists: boolean) => void = () => {}
 
   /** Creates the directory when it is missing and locks it. Throws DiskError; ELOCKED names the holder. */
@@ -95,29 +95,31 @@ export class LogDirectory {
     this.path = path
     this.ballast = ballast
     this.#lock = lock
-    const ignored: IgnoredFile[] = []
+    const ignoredFiles: IgnoredFile[] = []
     const cleanShutdown = new CleanShutdownMarker(disk, path)
     const marker = cleanShutdown.take()
-    if (cleanShutdown.wasDamaged) ignored.push(corruptMarker(cleanShutdown.path))
+    if (cleanShutdown.wasDamaged) ignoredFiles.push(corruptMarker(cleanShutdown.path))
     this.cleanStart = marker !== null
     this.previousBrokerEpoch = marker?.brokerEpoch ?? -1
     this.hadJournal = hasJournal(disk, path)
-    const found = ballast.withReserve(() => (this.cleanStart ? removeJournal(disk, path) : replayJournal(disk, path)))
-    for (const { file, isCorrupt } of found) if (isCorrupt) ignored.push(corruptJournal(`${path}/${file}`))
-    this.journal = new Journal(disk, path, found, () => ballast.withReserve(() => this.#onJournal(true)))
+    const journalFiles = ballast.withReserve(() =>
+      this.cleanStart ? removeJournal(disk, path) : replayJournal(disk, path)
+    )
+    for (const { file, isCorrupt } of journalFiles) if (isCorrupt) ignoredFiles.push(corruptJournal(`${path}/${file}`))
+    this.journal = new Journal(disk, path, journalFiles, () => ballast.withReserve(() => this.#onJournal(true)))
     const load = (name: keyof typeof CONSEQUENCE_IF_IGNORED): OffsetCheckpoint => {
       const checkpoint = new OffsetCheckpoint(disk, `${path}/${name}`, ballast)
       const { problem } = checkpoint
       if (problem !== null)
-        ignored.push({ path: `${path}/${name}`, problem, consequence: CONSEQUENCE_IF_IGNORED[name] })
+        ignoredFiles.push({ path: `${path}/${name}`, problem, consequence: CONSEQUENCE_IF_IGNORED[name] })
       return checkpoint
     }
     this.#recoveryPoints = load(RECOVERY_POINT_CHECKPOINT)
-    this.#firstDirty = load(CLEANER_CHECKPOINT)
+    this.#firstDirtyOffsets = load(CLEANER_CHECKPOINT)
     this.#logStarts = load(LOG_START_CHECKPOINT)
     this.#highWatermarks = load(HIGH_WATERMARK_CHECKPOINT)
     this.soleReplicas = new SoleReplicas(disk, path)
-    this.ignored = ignored
+    this.ignored = ignoredFiles
   }
 
   /** `listener` is called before the directory has a journal, and after a clean shutdown has removed it. */
@@ -127,12 +129,12 @@ export class LogDirectory {
 
   /** Partition directories present on disk, by name. */
   partitions(): { topic: string; partition: number; path: string }[] {
-    const found: { topic: string; partition: number; path: string }[] = []
+    const directories: { topic: string; partition: number; path: string }[] = []
     for (const entry of this.#disk.list(this.path)) {
-      const parsed = entry.isDirectory ? parsePartitionDirectoryName(entry.name) : null
-      if (parsed !== null) found.push({ ...parsed, path: `${this.path}/${entry.name}` })
+      const topicPartition = entry.isDirectory ? parsePartitionDirectoryName(entry.name) : null
+      if (topicPartition !== null) directories.push({ ...topicPartition, path: `${this.path}/${entry.name}` })
     }
-    return found
+    return directories
   }
 
   partitionPath(topic: string, partition: number): string {
@@ -140,10 +142,10 @@ export class LogDirectory {
   }
 
   /** The partition's checkpointed offsets, as options for `Log.open`. */
-  checkpointOf(topic: string, partition: number): Checkpointed {
+  checkpointOf(topic: string, partition: number): CheckpointedOffsets {
     const recoveryPoint = this.#recoveryPoints.get(topic, partition)
     const logStartOffset = this.#logStarts.get(topic, partition)
-    const firstDirtyOffset = this.#firstDirty.get(topic, partition)
+    const firstDirtyOffset = this.#firstDirtyOffsets.get(topic, partition)
     return {
       ...(firstDirtyOffset === undefined ? NO_OFFSETS : { firstDirtyOffset }),
       ...(recoveryPoint === undefined ? NO_OFFSETS : { recoveryPoint }),
@@ -161,7 +163,7 @@ export class LogDirectory {
    * before truncating the log there. Throws DiskError.
    */
   lowerCheckpoints(topic: string, partition: number, offset: number): void {
-    for (const checkpoint of [this.#firstDirty, this.#highWatermarks, this.#recoveryPoints]) {
+    for (const checkpoint of [this.#firstDirtyOffsets, this.#highWatermarks, this.#recoveryPoints]) {
       if ((checkpoint.get(topic, partition) ?? 0) > offset) checkpoint.set(topic, partition, offset)
     }
   }
@@ -174,7 +176,7 @@ export class LogDirectory {
     const keys = Array.from(partitions, ({ topic, partition }) => partitionDirectoryName(topic, partition))
     this.ballast.withReserve(() => this.journal.invalidate(keys))
     const names = new Set(keys)
-    for (const checkpoint of [this.#firstDirty, this.#highWatermarks, this.#recoveryPoints, this.#logStarts]) {
+    for (const checkpoint of [this.#firstDirtyOffsets, this.#highWatermarks, this.#recoveryPoints, this.#logStarts]) {
       checkpoint.remove((_, name) => names.has(name))
     }
   }
@@ -193,40 +195,40 @@ export class LogDirectory {
 
   /** The partition's first dirty offset in the cleaner checkpoint, or −1 if there is none. */
   firstDirtyOffsetOf(topic: string, partition: number): number {
-    return this.#firstDirty.get(topic, partition) ?? -1
+    return this.#firstDirtyOffsets.get(topic, partition) ?? -1
   }
 
   /** Durably stores the first dirty offset, only after a round's segments are swapped in. Null removes the entry. */
   saveFirstDirtyOffset(topic: string, partition: number, offset: number | null): void {
-    if (offset !== null) this.#firstDirty.set(topic, partition, offset)
-    else if (this.#firstDirty.get(topic, partition) !== undefined) {
-      this.#firstDirty.remove(entry => entry.topic === topic && entry.partition === partition)
+    if (offset !== null) this.#firstDirtyOffsets.set(topic, partition, offset)
+    else if (this.#firstDirtyOffsets.get(topic, partition) !== undefined) {
+      this.#firstDirtyOffsets.remove(entry => entry.topic === topic && entry.partition === partition)
     }
   }
 
   /** Removes a deleted topic from the cleaner checkpoint. Durable when it returns. */
   forgetFirstDirtyOffsets(topic: string): void {
-    this.#firstDirty.remove(entry => entry.topic === topic)
+    this.#firstDirtyOffsets.remove(entry => entry.topic === topic)
   }
 
-  /** Adds a log that is not among those given to `saveCheckpoints`: it is saved with them from now on. */
-  alsoCheckpoint(row: () => CheckpointedLog): void {
-    this.#alsoCheckpointed.push(row)
+  /** Registers an additional log, whose offsets every later `saveCheckpoints` call also writes. */
+  alsoCheckpoint(getOffsets: () => CheckpointedLog): void {
+    this.#additionalLogs.push(getOffsets)
   }
 
   /** Writes the checkpoints durably. Call it about once a minute, and before `markClean` at a clean shutdown. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
-    const recovery: OffsetEntry[] = []
-    const starts: OffsetEntry[] = []
+    const recoveryPoints: OffsetEntry[] = []
+    const logStartOffsets: OffsetEntry[] = []
     const highWatermarks: OffsetEntry[] = []
-    const all = [...logs, ...this.#alsoCheckpointed.map(row => row())]
-    for (const { topic, partition, recoveryPoint, logStartOffset, highWatermark } of all) {
-      recovery.push({ topic, partition, offset: recoveryPoint })
+    const allLogs = [...logs, ...this.#additionalLogs.map(getOffsets => getOffsets())]
+    for (const { topic, partition, recoveryPoint, logStartOffset, highWatermark } of allLogs) {
+      recoveryPoints.push({ topic, partition, offset: recoveryPoint })
       if (highWatermark !== undefined) highWatermarks.push({ topic, partition, offset: highWatermark })
-      if (logStartOffset > 0) starts.push({ topic, partition, offset: logStartOffset })
+      if (logStartOffset > 0) logStartOffsets.push({ topic, partition, offset: logStartOffset })
     }
-    this.#recoveryPoints.replace(recovery)
-    this.#logStarts.replace(starts)
+    this.#recoveryPoints.replace(recoveryPoints)
+    this.#logStarts.replace(logStartOffsets)
     // Skip the file and its fsync if no partition is replicated.
     if (highWatermarks.length + this.#highWatermarks.size > 0) this.#highWatermarks.replace(highWatermarks)
   }

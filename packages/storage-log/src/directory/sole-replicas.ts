@@ -2,7 +2,7 @@
 import { type Disk, DiskError, readWhole, replaceWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 
-/** One line per partition, "index topicId". A torn or corrupt line names no topic, so there is no checksum. */
+/** One line per partition, "index topicId". It needs no checksum, because a corrupt line matches no topic. */
 export const SOLE_REPLICAS_FILE = '.sole-replicas'
 
 export interface PartitionId {
@@ -17,8 +17,8 @@ export interface PartitionId {
 export class SoleReplicas {
   readonly #disk: Disk
   readonly #path: string
-  #listed = new Map<string, PartitionId>()
-  /** The file lacks a partition, or has one that is not fsynced. */
+  #partitionsByLine = new Map<string, PartitionId>()
+  /** Whether a partition was added that may not be durable in the file yet. */
   #isUnsaved = false
 
   /** Throws DiskError. */
@@ -27,23 +27,23 @@ export class SoleReplicas {
     this.#path = `${directory}/${SOLE_REPLICAS_FILE}`
     const text = disk.exists(this.#path) ? readWhole(disk, this.#path).toString('latin1') : ''
     for (const [line, index, topicId = ''] of text.matchAll(/^(\d+) (\S+)$/gm)) {
-      this.#listed.set(line, { topicId, index: Number(index) })
+      this.#partitionsByLine.set(line, { topicId, index: Number(index) })
     }
   }
 
   has(partition: PartitionId): boolean {
-    return this.#listed.has(lineOf(partition))
+    return this.#partitionsByLine.has(lineOf(partition))
   }
 
   all(): PartitionId[] {
-    return [...this.#listed.values()]
+    return [...this.#partitionsByLine.values()]
   }
 
   /** Appends without an fsync, which would slow topic creation; the next `save` makes it durable. Throws DiskError. */
   add({ topicId, index }: PartitionId): void {
     const line = lineOf({ topicId, index })
-    if (this.#listed.has(line)) return
-    this.#listed.set(line, { topicId, index })
+    if (this.#partitionsByLine.has(line)) return
+    this.#partitionsByLine.set(line, { topicId, index })
     this.#isUnsaved = true
     try {
       withFile(this.#disk, this.#path, { create: true }, file => {
@@ -57,16 +57,21 @@ export class SoleReplicas {
 
   /** Unlists a partition whose directory the broker removes on purpose. Durable when it returns. Throws DiskError. */
   remove(partition: PartitionId): void {
-    if (this.has(partition)) this.save(this.all().filter(each => lineOf(each) !== lineOf(partition)))
+    if (this.has(partition)) this.save(this.all().filter(entry => lineOf(entry) !== lineOf(partition)))
   }
 
   /** Replaces the list, and writes only if it has changed. Durable when it returns. Throws DiskError. */
   save(partitions: readonly PartitionId[]): void {
-    const listed = new Map(partitions.map(({ topicId, index }) => [lineOf({ topicId, index }), { topicId, index }]))
-    const lines = [...listed.keys()]
-    if (!this.#isUnsaved && listed.size === this.#listed.size && lines.every(line => this.#listed.has(line))) return
+    const byLine = new Map(partitions.map(({ topicId, index }) => [lineOf({ topicId, index }), { topicId, index }]))
+    const lines = [...byLine.keys()]
+    if (
+      !this.#isUnsaved &&
+      byLine.size === this.#partitionsByLine.size &&
+      lines.every(line => this.#partitionsByLine.has(line))
+    )
+      return
     replaceWhole(this.#disk, this.#path, Buffer.from(lines.map(line => `${line}\n`).join('')))
-    this.#listed = listed
+    this.#partitionsByLine = byLine
     this.#isUnsaved = false
   }
 }

@@ -30,9 +30,9 @@ export function isValidDefault(type: AvroType, value: Json): boolean {
     case 'record':
       if (!isObject(value)) return false
       return type.fields.every(field => {
-        const own = member(value, field.name)
+        const fieldValue = member(value, field.name)
         // The field's own default was checked where the field is defined.
-        return own === undefined ? field.defaultValue !== undefined : isValidDefault(field.type, own)
+        return fieldValue === undefined ? field.defaultValue !== undefined : isValidDefault(field.type, fieldValue)
       })
   }
 }
@@ -45,7 +45,7 @@ function isIntegerWithin(value: Json, bits: bigint): boolean {
   return integer >= -limit && integer < limit
 }
 
-/** "NaN", "Infinity" and other numbers in quotation marks. */
+/** Whether the value is a string that contains a number, "NaN" or "Infinity". */
 function isNumberText(value: Json): boolean {
   return typeof value === 'string' && /^\s*[+-]?(NaN|Infinity|(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?)\s*$/.test(value)
 }

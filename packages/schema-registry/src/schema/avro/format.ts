@@ -24,25 +24,25 @@ export class ParsedAvro implements ParsedSchema {
   readonly canonical: string
   readonly root: AvroType
   /** Types that the references define. */
-  readonly #known: readonly string[]
+  readonly #referencedTypeNames: readonly string[]
 
   constructor(text: string, references: ReferencedTexts, isNew: boolean) {
     const names = new Map<string, AvroNamed>()
-    for (const [name, referenced] of references) {
+    for (const [name, referencedText] of references) {
       try {
-        parseAvro(parseSchemaJson(referenced), { names, isStrict: false })
+        parseAvro(parseSchemaJson(referencedText), { names, isStrict: false })
       } catch (error) {
         if (error instanceof SchemaInvalid) throw new SchemaInvalid(`reference ${name}: ${error.message}`)
         throw error
       }
     }
-    this.#known = [...names.keys()]
+    this.#referencedTypeNames = [...names.keys()]
     this.root = parseAvro(parseSchemaJson(text), { names, isStrict: isNew })
-    this.canonical = printAvro(this.root, { known: this.#known, isNormalized: false })
+    this.canonical = printAvro(this.root, { known: this.#referencedTypeNames, isNormalized: false })
   }
 
   normalized(): string {
-    return printAvro(this.root, { known: this.#known, isNormalized: true })
+    return printAvro(this.root, { known: this.#referencedTypeNames, isNormalized: true })
   }
 
   formatted(format: string): string {

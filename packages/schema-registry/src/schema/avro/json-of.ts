@@ -17,7 +17,7 @@ type Warn = (text: string) => void
 /** Longer decimals are shown as bytes: printing them takes quadratic time. */
 const DECIMAL_BYTES_MAX = 512
 
-/** Throws PayloadProblem. */
+/** Decodes an Avro payload to JSON text. Throws PayloadProblem if it does not match the schema. */
 export function avroJson(root: AvroType, bytes: Uint8Array, style: AvroStyle, warn?: Warn): string {
   checkAvro(root, new PayloadReader(bytes))
   return new Decoder(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), style, warn).value(root)
@@ -46,22 +46,22 @@ class Decoder {
       case 'int':
       case 'long': {
         const count = reader.zigZag()
-        const logical = this.#style === 'logical' ? logicalTypeOf(type) : null
-        const text = logical !== null && 'places' in logical ? timeText(count, logical) : null
+        const logicalType = this.#style === 'logical' ? logicalTypeOf(type) : null
+        const text = logicalType !== null && 'places' in logicalType ? timeText(count, logicalType) : null
         return text === null ? String(count) : `"${text}"`
       }
       case 'float': {
-        const value = this.#take(4).readFloatLE()
+        const value = this.#readBytes(4).readFloatLE()
         return floatText(this.#style === 'avro' ? value : shortestFloat(value))
       }
       case 'double':
-        return floatText(this.#take(8).readDoubleLE())
+        return floatText(this.#readBytes(8).readDoubleLE())
       case 'string':
-        return this.#text()
+        return this.#readString()
       case 'bytes':
-        return this.#binary(type, this.#take(Number(reader.zigZag())))
+        return this.#formatBytes(type, this.#readBytes(Number(reader.zigZag())))
       case 'fixed':
-        return this.#binary(type, this.#take(type.size))
+        return this.#formatBytes(type, this.#readBytes(type.size))
       case 'enum':
         return JSON.stringify(type.symbols[Number(reader.zigZag())])
       case 'union': {
@@ -73,23 +73,23 @@ class Decoder {
       }
       case 'record': {
         const members = type.fields.map(
-          field => `${JSON.stringify(field.name)}:${this.#within(field.name, field.type)}`
+          field => `${JSON.stringify(field.name)}:${this.#readNested(field.name, field.type)}`
         )
         return `{${members.join()}}`
       }
       case 'array':
-        return `[${this.#blocks(index => this.#within(index, type.items))}]`
+        return `[${this.#readBlocks(index => this.#readNested(index, type.items))}]`
       case 'map':
-        return `{${this.#blocks(index => `${this.#text()}:${this.#within(index, type.values)}`)}}`
+        return `{${this.#readBlocks(index => `${this.#readString()}:${this.#readNested(index, type.values)}`)}}`
     }
   }
 
-  #binary(type: AvroType, bytes: Buffer): string {
-    const kind = logicalTypeOf(type)
+  #formatBytes(type: AvroType, bytes: Buffer): string {
+    const logicalType = logicalTypeOf(type)
     const text = bytes.toString(this.#style === 'plain' ? 'hex' : 'latin1')
-    // The bytes "12" are 125.94 at scale 2, and would be read back as twelve.
+    // Bytes that look like a number would not round-trip: the bytes "12" mean 125.94 at scale 2, but re-encode as 12.
     if (
-      kind?.kind === 'decimal' &&
+      logicalType?.kind === 'decimal' &&
       bytes.length <= DECIMAL_BYTES_MAX &&
       (this.#style !== 'avro' || looksLikeNumber(text))
     ) {
@@ -98,22 +98,22 @@ class Decoder {
           'a decimal whose bytes look like a number is printed as its value; --logical-types prints every decimal that way'
         )
       }
-      return `"${decimalText(fromTwosComplement(bytes), kind.scale)}"`
+      return `"${decimalText(fromTwosComplement(bytes), logicalType.scale)}"`
     }
-    if (kind?.kind !== 'uuid' || this.#style !== 'logical') return JSON.stringify(text)
+    if (logicalType?.kind !== 'uuid' || this.#style !== 'logical') return JSON.stringify(text)
     return `"${bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}"`
   }
 
-  #text(): string {
+  #readString(): string {
     return JSON.stringify(this.#reader.text(Number(this.#reader.zigZag())))
   }
 
-  #take(count: number): Buffer {
+  #readBytes(count: number): Buffer {
     this.#reader.skip(count)
     return this.#bytes.subarray(this.#reader.position - count, this.#reader.position)
   }
 
-  #within(name: string | number, type: AvroType): string {
+  #readNested(name: string | number, type: AvroType): string {
     let text = ''
     this.#reader.within(name, () => {
       text = this.value(type)
@@ -121,14 +121,14 @@ class Decoder {
     return text
   }
 
-  #blocks(itemAt: (index: number) => string): string {
+  #readBlocks(itemAt: (index: number) => string): string {
     const items: string[] = []
     for (;;) {
       const count = Number(this.#reader.zigZag())
       if (count === 0) return items.join()
       // A negative count is followed by the size of the block.
       if (count < 0) this.#reader.zigZag()
-      for (let left = Math.abs(count); left > 0; left--) items.push(itemAt(items.length))
+      for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) items.push(itemAt(items.length))
     }
   }
 }

@@ -25,11 +25,11 @@ import {
   type Properties
 } from './types.ts'
 
-const RESERVED = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases']
-const RESERVED_IN_ENUM = [...RESERVED, 'default']
+const RESERVED_KEYS = ['doc', 'fields', 'items', 'name', 'namespace', 'size', 'symbols', 'values', 'type', 'aliases']
+const RESERVED_IN_ENUM = [...RESERVED_KEYS, 'default']
 const RESERVED_IN_FIELD = ['default', 'doc', 'name', 'order', 'type', 'aliases']
-const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
-const ORDERS = ['ascending', 'descending', 'ignore']
+const NAME_PATTERN = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
+const SORT_ORDERS = ['ascending', 'descending', 'ignore']
 
 export interface ParseOptions {
   /** The named types in scope. The parser adds the types that the schema defines. */
@@ -48,13 +48,13 @@ interface Context extends ParseOptions {
 }
 
 function parseType(json: Json, context: Context): AvroType {
-  if (typeof json === 'string') return byName(json, context)
+  if (typeof json === 'string') return resolveTypeName(json, context)
   if (isArray(json)) return parseUnion(json, context)
   if (!isObject(json)) throw new SchemaInvalid(`a type must be a name, an object or an array, not ${excerpt(json)}`)
   const type = member(json, 'type')
   if (type === undefined) throw new SchemaInvalid(`"type" is missing in ${excerpt(json)}`)
   if (typeof type !== 'string') throw new SchemaInvalid(`"type" must be a name here: ${excerpt(json)}`)
-  if (isPrimitive(type)) return { kind: type, properties: propertiesOf(json, RESERVED) }
+  if (isPrimitive(type)) return { kind: type, properties: propertiesOf(json, RESERVED_KEYS) }
   switch (type) {
     case 'record':
     case 'error':
@@ -64,15 +64,15 @@ function parseType(json: Json, context: Context): AvroType {
     case 'fixed':
       return parseFixed(json, context)
     case 'array': {
-      const items = parseType(required(json, 'items'), context)
-      return { kind: 'array', items, properties: propertiesOf(json, RESERVED) }
+      const items = parseType(requiredMember(json, 'items'), context)
+      return { kind: 'array', items, properties: propertiesOf(json, RESERVED_KEYS) }
     }
     case 'map': {
-      const values = parseType(required(json, 'values'), context)
-      return { kind: 'map', values, properties: propertiesOf(json, RESERVED) }
+      const values = parseType(requiredMember(json, 'values'), context)
+      return { kind: 'map', values, properties: propertiesOf(json, RESERVED_KEYS) }
     }
     default:
-      return byName(type, context)
+      return resolveTypeName(type, context)
   }
 }
 
@@ -80,60 +80,61 @@ function isPrimitive(name: string): name is PrimitiveName {
   return (PRIMITIVES as readonly string[]).includes(name)
 }
 
-function byName(name: string, { names, namespace }: Context): AvroType {
+function resolveTypeName(name: string, { names, namespace }: Context): AvroType {
   if (isPrimitive(name)) return { kind: name, properties: [] }
-  const qualified = name.includes('.') || namespace === '' ? name.replace(/^\./, '') : `${namespace}.${name}`
-  const found = names.get(qualified) ?? names.get(name)
-  if (found === undefined) throw new SchemaInvalid(`type '${qualified}' is not defined before it is used`)
-  return found
+  const qualifiedName = name.includes('.') || namespace === '' ? name.replace(/^\./, '') : `${namespace}.${name}`
+  const namedType = names.get(qualifiedName) ?? names.get(name)
+  if (namedType === undefined) throw new SchemaInvalid(`type '${qualifiedName}' is not defined before it is used`)
+  return namedType
 }
 
 function parseUnion(json: readonly Json[], context: Context): AvroUnion {
   const branches = json.map(branch => parseType(branch, context))
-  const seen = new Set<string>()
+  const seenNames = new Set<string>()
   for (const branch of branches) {
     if (branch.kind === 'union') throw new SchemaInvalid(`a union cannot directly contain a union: ${excerpt(json)}`)
     const name = branchName(branch)
-    if (seen.has(name)) throw new SchemaInvalid(`a union has two branches of type ${name}`)
-    seen.add(name)
+    if (seenNames.has(name)) throw new SchemaInvalid(`a union has two branches of type ${name}`)
+    seenNames.add(name)
   }
   return { kind: 'union', branches }
 }
 
 function parseRecord(json: JsonObject, context: Context): AvroNamed {
   const fields: AvroField[] = []
-  const properties = propertiesOf(json, RESERVED)
+  const properties = propertiesOf(json, RESERVED_KEYS)
   const record: AvroRecord = {
     kind: 'record',
-    ...header(json, context),
+    ...parseNameInfo(json, context),
     isError: json['type'] === 'error',
     fields,
     properties
   }
   // The record is defined before its fields are parsed, because they may refer to it.
-  const earlier = context.names.get(fullName(record))
+  const existingType = context.names.get(fullName(record))
   context.names.set(fullName(record), record)
-  const listed = member(json, 'fields')
-  if (!isArray(listed)) throw new SchemaInvalid(`record ${fullName(record)} needs a "fields" array`)
-  const seen = new Set<string>()
-  for (const item of listed) {
+  const fieldsJson = member(json, 'fields')
+  if (!isArray(fieldsJson)) throw new SchemaInvalid(`record ${fullName(record)} needs a "fields" array`)
+  const seenNames = new Set<string>()
+  for (const item of fieldsJson) {
     const field = parseField(item, { ...context, namespace: record.namespace }, fullName(record))
-    if (seen.has(field.name)) throw new SchemaInvalid(`record ${fullName(record)} declares field '${field.name}' twice`)
-    seen.add(field.name)
+    if (seenNames.has(field.name))
+      throw new SchemaInvalid(`record ${fullName(record)} declares field '${field.name}' twice`)
+    seenNames.add(field.name)
     fields.push(field)
   }
-  return define(record, context, earlier)
+  return define(record, context, existingType)
 }
 
 function parseField(json: Json, context: Context, record: string): AvroField {
   if (!isObject(json)) throw new SchemaInvalid(`a field of ${record} is not an object: ${excerpt(json)}`)
   const name = checkedName(member(json, 'name'), `a field of ${record}`, context)
-  const declared = member(json, 'type')
-  if (declared === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
-  const type = parseType(declared, context)
+  const typeJson = member(json, 'type')
+  if (typeJson === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
+  const type = parseType(typeJson, context)
   const order = (stringMember(json, 'order') ?? 'ascending').toLowerCase()
-  if (!ORDERS.includes(order))
-    throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${ORDERS.join(', ')}`)
+  if (!SORT_ORDERS.includes(order))
+    throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${SORT_ORDERS.join(', ')}`)
   const defaultValue = member(json, 'default')
   if (defaultValue !== undefined && context.isStrict && !isValidDefault(type, defaultValue)) {
     throw new SchemaInvalid(
@@ -156,51 +157,51 @@ function typeText(type: AvroType): string {
 }
 
 function parseEnum(json: JsonObject, context: Context): AvroNamed {
-  const named = header(json, context)
-  const listed = member(json, 'symbols')
-  if (!isArray(listed)) throw new SchemaInvalid(`enum ${fullName(named)} needs a "symbols" array`)
-  const symbols = listed.map(symbol => checkedName(symbol, `a symbol of ${fullName(named)}`, context))
-  const seen = new Set<string>()
-  const duplicate = symbols.find(symbol => seen.size === seen.add(symbol).size)
-  if (duplicate !== undefined) throw new SchemaInvalid(`enum ${fullName(named)} lists '${duplicate}' twice`)
+  const nameInfo = parseNameInfo(json, context)
+  const symbolsJson = member(json, 'symbols')
+  if (!isArray(symbolsJson)) throw new SchemaInvalid(`enum ${fullName(nameInfo)} needs a "symbols" array`)
+  const symbols = symbolsJson.map(symbol => checkedName(symbol, `a symbol of ${fullName(nameInfo)}`, context))
+  const seenNames = new Set<string>()
+  const duplicate = symbols.find(symbol => seenNames.size === seenNames.add(symbol).size)
+  if (duplicate !== undefined) throw new SchemaInvalid(`enum ${fullName(nameInfo)} lists '${duplicate}' twice`)
   const defaultValue = stringMember(json, 'default')
   if (context.isStrict && defaultValue !== null && !symbols.includes(defaultValue)) {
-    throw new SchemaInvalid(`the default of enum ${fullName(named)}, ${defaultValue}, is not one of its symbols`)
+    throw new SchemaInvalid(`the default of enum ${fullName(nameInfo)}, ${defaultValue}, is not one of its symbols`)
   }
   const properties = propertiesOf(json, RESERVED_IN_ENUM)
-  return define({ kind: 'enum', ...named, symbols, defaultValue, properties }, context)
+  return define({ kind: 'enum', ...nameInfo, symbols, defaultValue, properties }, context)
 }
 
 function parseFixed(json: JsonObject, context: Context): AvroNamed {
-  const named = header(json, context)
+  const nameInfo = parseNameInfo(json, context)
   const size = numberOf(member(json, 'size'))
   if (size === null || !Number.isInteger(size) || size < 0) {
-    throw new SchemaInvalid(`fixed ${fullName(named)} needs a non-negative integer "size"`)
+    throw new SchemaInvalid(`fixed ${fullName(nameInfo)} needs a non-negative integer "size"`)
   }
-  return define({ kind: 'fixed', ...named, size, properties: propertiesOf(json, RESERVED) }, context)
+  return define({ kind: 'fixed', ...nameInfo, size, properties: propertiesOf(json, RESERVED_KEYS) }, context)
 }
 
 /** An identical redefinition is allowed, and resolves to the earlier type. */
-function define<T extends AvroNamed>(type: T, { names }: Context, earlier = names.get(fullName(type))): AvroNamed {
+function define<T extends AvroNamed>(type: T, { names }: Context, existingType = names.get(fullName(type))): AvroNamed {
   const name = fullName(type)
   if (isPrimitive(name)) throw new SchemaInvalid(`'${name}' is a primitive type and cannot be used as a name`)
-  if (earlier !== undefined && definition(earlier) !== definition(type)) {
+  if (existingType !== undefined && definition(existingType) !== definition(type)) {
     throw new SchemaInvalid(`type ${name} has two different definitions`)
   }
-  names.set(name, earlier ?? type)
-  return earlier ?? type
+  names.set(name, existingType ?? type)
+  return existingType ?? type
 }
 
 function definition(type: AvroNamed): string {
   return printAvro(type, { known: [], isNormalized: false })
 }
 
-function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'namespace' | 'doc' | 'aliases'> {
-  const declared = member(json, 'name')
-  if (typeof declared !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
-  const dot = declared.lastIndexOf('.')
-  const namespace = dot === -1 ? (stringMember(json, 'namespace') ?? context.namespace) : declared.slice(0, dot)
-  const name = checkedName(declared.slice(dot + 1), 'a type', context)
+function parseNameInfo(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'namespace' | 'doc' | 'aliases'> {
+  const declaredName = member(json, 'name')
+  if (typeof declaredName !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
+  const dot = declaredName.lastIndexOf('.')
+  const namespace = dot === -1 ? (stringMember(json, 'namespace') ?? context.namespace) : declaredName.slice(0, dot)
+  const name = checkedName(declaredName.slice(dot + 1), 'a type', context)
   const aliases = aliasesOf(json).map(alias => {
     if (alias.includes('.')) return alias.replace(/^\./, '')
     return fullName({ name: alias, namespace })
@@ -210,7 +211,7 @@ function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'n
 
 function checkedName(name: Json | undefined, owner: string, { isStrict }: Context): string {
   if (typeof name !== 'string') throw new SchemaInvalid(`${owner} has no name`)
-  if (isStrict && !NAME.test(name))
+  if (isStrict && !NAME_PATTERN.test(name))
     throw new SchemaInvalid(`${owner} has the name ${writeJson(name)}, which is not an identifier`)
   return name
 }
@@ -228,7 +229,7 @@ function propertiesOf(json: JsonObject, reserved: readonly string[]): Properties
   return Object.entries(json).filter(([name]) => !reserved.includes(name))
 }
 
-function required(json: JsonObject, key: string): Json {
+function requiredMember(json: JsonObject, key: string): Json {
   const value = member(json, key)
   if (value === undefined)
     throw new SchemaInvalid(`${stringMember(json, 'type') ?? ''} has no "${key}": ${excerpt(json)}`)

@@ -50,7 +50,7 @@ function readValue(type: AvroType, reader: PayloadReader): void {
       return reader.within(branchName(branch), () => readValue(branch, reader))
     }
     case 'record':
-      for (const { name, type: inner } of type.fields) reader.within(name, () => readValue(inner, reader))
+      for (const { name, type: fieldType } of type.fields) reader.within(name, () => readValue(fieldType, reader))
       return
     case 'array':
       return readBlocks(reader, () => readValue(type.items, reader))
@@ -69,11 +69,12 @@ function readBlocks(reader: PayloadReader, readItem: () => void): void {
     if (count === 0) return
     // A negative count is followed by the size of the block.
     if (count < 0) reader.zigZag()
-    const from = reader.position
-    for (let left = Math.abs(count); left > 0; left--) {
+    const blockStart = reader.position
+    for (let remainingItems = Math.abs(count); remainingItems > 0; remainingItems--) {
       reader.within(index++, readItem)
-      // Items of zero bytes, such as nulls, can have any count.
-      if (reader.position === from) break
+      // Zero-byte items, such as nulls, are all identical. Check only one, because the payload size does not bound
+      // their count.
+      if (reader.position === blockStart) break
     }
   }
 }

@@ -3,7 +3,7 @@ import { type Json, sortKeys, writeJavaJson, writeJson } from '../json-text.ts'
 import { type AvroField, type AvroNamed, type AvroType, fullName, PRIMITIVES, type Properties } from './types.ts'
 
 /** The properties of a logical type come first in a normalized text. */
-const LOGICAL = ['logicalType', 'precision', 'scale']
+const LOGICAL_TYPE_KEYS = ['logicalType', 'precision', 'scale']
 const TYPE_NAMES: readonly string[] = [...PRIMITIVES, 'record', 'enum', 'fixed', 'array', 'map', 'union']
 
 export interface PrintOptions {
@@ -18,11 +18,11 @@ export function printAvro(type: AvroType, { known, isNormalized }: PrintOptions)
 }
 
 class Printer {
-  readonly #known: Set<string>
+  readonly #definedNames: Set<string>
   readonly #isNormalized: boolean
 
-  constructor(known: Set<string>, isNormalized: boolean) {
-    this.#known = known
+  constructor(definedNames: Set<string>, isNormalized: boolean) {
+    this.#definedNames = definedNames
     this.#isNormalized = isNormalized
   }
 
@@ -37,7 +37,7 @@ class Printer {
       case 'record':
       case 'enum':
       case 'fixed':
-        return this.#named(type, namespace)
+        return this.#namedType(type, namespace)
       case 'null':
       case 'boolean':
       case 'int':
@@ -52,10 +52,10 @@ class Printer {
     }
   }
 
-  #named(type: AvroNamed, namespace: string): string {
+  #namedType(type: AvroNamed, namespace: string): string {
     const name = fullName(type)
-    if (this.#known.has(name)) return writeJson(shortest(type, namespace))
-    this.#known.add(name)
+    if (this.#definedNames.has(name)) return writeJson(shortestName(type, namespace))
+    this.#definedNames.add(name)
     const parts = [
       `"type":"${type.kind === 'record' && type.isError ? 'error' : type.kind}"`,
       `"name":${writeJson(type.name)}`
@@ -75,7 +75,7 @@ class Printer {
     }
     const aliases = type.aliases.map(alias => {
       const dot = alias.lastIndexOf('.')
-      return shortest({ name: alias.slice(dot + 1), namespace: alias.slice(0, Math.max(dot, 0)) }, type.namespace)
+      return shortestName({ name: alias.slice(dot + 1), namespace: alias.slice(0, Math.max(dot, 0)) }, type.namespace)
     })
     return this.#object(parts, type.properties, this.#aliases(aliases))
   }
@@ -94,10 +94,12 @@ class Printer {
     return [`"aliases":${writeJson(this.#isNormalized ? aliases.toSorted() : aliases)}`]
   }
 
-  #object(parts: readonly string[], properties: Properties, last: readonly string[] = []): string {
-    const ordered = this.#isNormalized ? properties.toSorted(byRank) : properties
-    const written = ordered.map(([name, value]) => `${writeJson(name)}:${writeJavaJson(this.#value(value))}`)
-    return `{${[...parts, ...written, ...last].join(',')}}`
+  #object(parts: readonly string[], properties: Properties, trailingParts: readonly string[] = []): string {
+    const orderedProperties = this.#isNormalized ? properties.toSorted(byRank) : properties
+    const propertyTexts = orderedProperties.map(
+      ([name, value]) => `${writeJson(name)}:${writeJavaJson(this.#value(value))}`
+    )
+    return `{${[...parts, ...propertyTexts, ...trailingParts].join(',')}}`
   }
 
   #value(value: Json): Json {
@@ -106,11 +108,12 @@ class Printer {
 }
 
 function byRank([left]: Properties[number], [right]: Properties[number]): number {
-  const rank = (name: string): number => (LOGICAL.includes(name) ? LOGICAL.indexOf(name) : LOGICAL.length)
+  const rank = (name: string): number =>
+    LOGICAL_TYPE_KEYS.includes(name) ? LOGICAL_TYPE_KEYS.indexOf(name) : LOGICAL_TYPE_KEYS.length
   return rank(left) - rank(right) || (left < right ? -1 : 1)
 }
 
 /** Omits the enclosing namespace, unless the bare name is that of a built-in type. */
-function shortest(type: Pick<AvroNamed, 'name' | 'namespace'>, namespace: string): string {
+function shortestName(type: Pick<AvroNamed, 'name' | 'namespace'>, namespace: string): string {
   return type.namespace === namespace && !TYPE_NAMES.includes(type.name) ? type.name : fullName(type)
 }

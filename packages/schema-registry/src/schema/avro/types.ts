@@ -30,7 +30,7 @@ export interface AvroUnion {
   readonly branches: readonly AvroType[]
 }
 
-interface Named {
+interface NamedTypeFields {
   readonly name: string
   /** Empty if the type has no namespace. */
   readonly namespace: string
@@ -51,19 +51,19 @@ export interface AvroField {
   readonly properties: Properties
 }
 
-export interface AvroRecord extends Named {
+export interface AvroRecord extends NamedTypeFields {
   readonly kind: 'record'
   readonly isError: boolean
   readonly fields: readonly AvroField[]
 }
 
-export interface AvroEnum extends Named {
+export interface AvroEnum extends NamedTypeFields {
   readonly kind: 'enum'
   readonly symbols: readonly string[]
   readonly defaultValue: string | null
 }
 
-export interface AvroFixed extends Named {
+export interface AvroFixed extends NamedTypeFields {
   readonly kind: 'fixed'
   readonly size: number
 }
@@ -92,7 +92,7 @@ export interface DecimalType {
 
 export type Logical = TimeUnit | DecimalType | { readonly kind: 'uuid' | 'other' }
 
-const PLACES: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 }
+const FRACTION_DIGITS: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 }
 const PRECISION_MAX = 1_000
 
 /** A logical type that does not match its underlying type is ignored, as the specification requires. */
@@ -102,7 +102,7 @@ export function logicalTypeOf(type: AvroType): Logical | null {
   if (typeof name !== 'string') return null
   if (type.kind === 'int' || type.kind === 'long') {
     const [, kind, unit = ''] = /^(time|timestamp|local-timestamp)-(millis|micros|nanos)$/.exec(name) ?? []
-    if (kind !== undefined) return { kind: kind as TimeKind, places: PLACES[unit] ?? 0 }
+    if (kind !== undefined) return { kind: kind as TimeKind, places: FRACTION_DIGITS[unit] ?? 0 }
     return name === 'date' ? { kind: 'date', places: 0 } : null
   }
   if (type.kind !== 'bytes' && type.kind !== 'fixed') return null

@@ -20,22 +20,22 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   $dynamicRef: (uri, context) => (context.scoped.draft >= 2020 ? dynamicReference(uri, context) : null),
   allOf(argument, context) {
     const parts = checksOf(argument, context)
-    return (value, run, evaluated) => firstFailure(parts, part => part(value, run, evaluated))
+    return (value, run, evaluatedKeys) => firstFailure(parts, part => part(value, run, evaluatedKeys))
   },
   anyOf(argument, context) {
     const branches = branchesOf(argument, context)
-    return (value, run, evaluated) => {
+    return (value, run, evaluatedKeys) => {
       const parts = branches(value, run)
-      const passes = (part: Check): boolean => attempt(part, value, run, evaluated) !== 'invalid'
+      const passes = (part: Check): boolean => evaluateBranch(part, value, run, evaluatedKeys) !== 'invalid'
       // Every passing branch marks properties as evaluated, so none may be skipped when those are collected.
-      const isValid = evaluated === null ? parts.some(passes) : parts.filter(passes).length > 0
+      const isValid = evaluatedKeys === null ? parts.some(passes) : parts.filter(passes).length > 0
       return isValid ? null : fail('must match a schema in anyOf')
     }
   },
   oneOf(argument, context) {
     const branches = branchesOf(argument, context)
-    return (value, run, evaluated) => {
-      const verdicts = branches(value, run).map(part => attempt(part, value, run, evaluated))
+    return (value, run, evaluatedKeys) => {
+      const verdicts = branches(value, run).map(part => evaluateBranch(part, value, run, evaluatedKeys))
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length === 1 || (length === 0 && verdicts.includes('uncertain'))
         ? null
@@ -43,46 +43,51 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   not(argument, { sub }) {
-    const excluded = sub(argument)
-    return (value, run) => (attempt(excluded, value, run, null) === 'valid' ? fail('must NOT be valid') : null)
+    const negatedCheck = sub(argument)
+    return (value, run) =>
+      evaluateBranch(negatedCheck, value, run, null) === 'valid' ? fail('must NOT be valid') : null
   },
   if(argument, { schema, scoped, sub }) {
     if (scoped.draft < 7) return null
     const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
-    return (value, run, evaluated) => {
-      const verdict = attempt(condition, value, run, evaluated)
-      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluated)
-      const passing = [whenTrue, whenFalse].filter(branch => attempt(branch, value, run, evaluated) !== 'invalid')
-      return passing.length > 0 ? null : fail('must match the schema in then or in else')
+    return (value, run, evaluatedKeys) => {
+      const verdict = evaluateBranch(condition, value, run, evaluatedKeys)
+      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluatedKeys)
+      const passingBranches = [whenTrue, whenFalse].filter(
+        branch => evaluateBranch(branch, value, run, evaluatedKeys) !== 'invalid'
+      )
+      return passingBranches.length > 0 ? null : fail('must match the schema in then or in else')
     }
   },
   properties(argument, { sub }) {
-    const declared = objectOf(argument)
-    return eachProperty(name => (Object.hasOwn(declared, name) ? sub(declared[name] as Json) : null))
+    const declaredProperties = objectOf(argument)
+    return eachProperty(name =>
+      Object.hasOwn(declaredProperties, name) ? sub(declaredProperties[name] as Json) : null
+    )
   },
   patternProperties(argument, { patterns, sub }) {
     const checks = Object.entries(objectOf(argument)).map(([source, schema]) => {
       const pattern = patterns.get(source)
-      // A pattern that cannot be run may cover any property, but must reject none.
+      // A pattern that RE2 does not support marks every property as evaluated, and rejects none.
       return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
     })
-    return (value, run, evaluated) => firstFailure(checks, check => check(value, run, evaluated))
+    return (value, run, evaluatedKeys) => firstFailure(checks, check => check(value, run, evaluatedKeys))
   },
   additionalProperties(argument, context) {
     const { schema, sub } = context
-    const declared = objectOf(schema['properties'])
+    const declaredProperties = objectOf(schema['properties'])
     const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.get(source))
     const check = argument === false ? 'additional' : sub(argument)
     return eachProperty((name, run) =>
-      Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
+      Object.hasOwn(declaredProperties, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
     )
   },
   propertyNames(argument, { scoped, sub }) {
     const check = sub(argument)
     return (value, run) => {
       if (scoped.draft < 6 || !isObject(value)) return null
-      const invalid = Object.keys(value).find(name => check(name, run, null) !== null)
-      return invalid === undefined ? null : fail(`has a property name that propertyNames rejects (${invalid})`)
+      const invalidName = Object.keys(value).find(name => check(name, run, null) !== null)
+      return invalidName === undefined ? null : fail(`has a property name that propertyNames rejects (${invalidName})`)
     }
   },
   dependencies,
@@ -99,12 +104,12 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     const check = sub(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
-    return (value, run, evaluated) => {
+    return (value, run, evaluatedKeys) => {
       if (draft < 6 || !isArray(value)) return null
-      const verdicts = value.map(item => attempt(check, item, run, null))
-      const found = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
-      if (draft >= 2020) for (const index of found) evaluated?.add(index)
-      if (found.length < min) return fail(`has fewer than ${min} items that match contains`)
+      const verdicts = value.map(item => evaluateBranch(check, item, run, null))
+      const matchingIndexes = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
+      if (draft >= 2020) for (const index of matchingIndexes) evaluatedKeys?.add(index)
+      if (matchingIndexes.length < min) return fail(`has fewer than ${min} items that match contains`)
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length > max ? fail(`has more than ${max} items that match contains`) : null
     }
@@ -112,11 +117,13 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   // The `unevaluated*` keywords come last: they apply to the members that no other keyword has evaluated.
   unevaluatedProperties(argument, { scoped, sub }) {
     const check = argument === false ? 'unevaluated' : sub(argument)
-    return scoped.draft < 2019 ? null : eachProperty((name, _run, evaluated) => (evaluated?.has(name) ? null : check))
+    return scoped.draft < 2019
+      ? null
+      : eachProperty((name, _run, evaluatedKeys) => (evaluatedKeys?.has(name) ? null : check))
   },
   unevaluatedItems(argument, { scoped, sub }) {
     const check = sub(argument)
-    return scoped.draft < 2019 ? null : eachItem((index, evaluated) => (evaluated?.has(index) ? null : check))
+    return scoped.draft < 2019 ? null : eachItem((index, evaluatedKeys) => (evaluatedKeys?.has(index) ? null : check))
   }
 }
 
@@ -128,44 +135,44 @@ function checksOf(schemas: Json, { sub }: KeywordContext): Check[] {
   return isArray(schemas) ? schemas.map(sub) : []
 }
 
-/** `uncertain`: valid if the patterns that cannot be run have the assumed result. */
+/** A branch's result. `uncertain` means valid only on the assumption that patterns unsupported by RE2 match. */
 type Verdict = 'valid' | 'invalid' | 'uncertain'
 
 /** Evaluates a branch. Only a passing branch marks properties and items as evaluated. */
-function attempt(check: Check, value: Json, run: Evaluation, evaluated: EvaluatedKeys): Verdict {
+function evaluateBranch(check: Check, value: Json, run: Evaluation, evaluatedKeys: EvaluatedKeys): Verdict {
   const { assumedMatches } = run
-  const own: EvaluatedKeys = evaluated === null ? null : new Set()
-  if (check(value, run, own) !== null) return 'invalid'
-  for (const key of own ?? []) evaluated?.add(key)
+  const branchKeys: EvaluatedKeys = evaluatedKeys === null ? null : new Set()
+  if (check(value, run, branchKeys) !== null) return 'invalid'
+  for (const key of branchKeys ?? []) evaluatedKeys?.add(key)
   return run.assumedMatches === assumedMatches ? 'valid' : 'uncertain'
 }
 
 /** `select` returns a property's check, null to skip it, or 'additional' or 'unevaluated' to reject it. */
 function eachProperty(
-  select: (name: string, run: Evaluation, evaluated: EvaluatedKeys) => Check | string | null
+  select: (name: string, run: Evaluation, evaluatedKeys: EvaluatedKeys) => Check | string | null
 ): Check {
-  return (value, run, evaluated) => {
+  return (value, run, evaluatedKeys) => {
     if (!isObject(value)) return null
     const names = Object.keys(value)
     run.spend(names.length / 8)
     return firstFailure(names, (name): Failure | null => {
-      const check = select(name, run, evaluated)
+      const check = select(name, run, evaluatedKeys)
       if (check === null) return null
       if (typeof check === 'string') return fail(`has the ${check} property '${name}', which is not allowed`)
-      evaluated?.add(name)
+      evaluatedKeys?.add(name)
       return withPathKey(name, check(value[name] as Json, run, null))
     })
   }
 }
 
-function eachItem(select: (index: number, evaluated: EvaluatedKeys) => Check | null): Check {
-  return (value, run, evaluated) => {
+function eachItem(select: (index: number, evaluatedKeys: EvaluatedKeys) => Check | null): Check {
+  return (value, run, evaluatedKeys) => {
     if (!isArray(value)) return null
     run.spend(value.length / 8)
     return firstFailure(value.keys(), index => {
-      const check = select(index, evaluated)
+      const check = select(index, evaluatedKeys)
       if (check === null) return null
-      evaluated?.add(index)
+      evaluatedKeys?.add(index)
       return withPathKey(index, check(value[index] as Json, run, null))
     })
   }
@@ -184,14 +191,14 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
 function dependencies(argument: Json, { sub }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
   const checks = new Map(entries.map(([name, json]) => [name, isArray(json) ? requires(json) : sub(json)]))
-  return (value, run, evaluated) => {
+  return (value, run, evaluatedKeys) => {
     const names = Object.keys(objectOf(value))
     run.spend(names.length / 8)
-    return firstFailure(names, name => checks.get(name)?.(value, run, evaluated) ?? null)
+    return firstFailure(names, name => checks.get(name)?.(value, run, evaluatedKeys) ?? null)
   }
 }
 
-/** If the static target declares the anchor as dynamic, the outermost resource in scope that does so replaces it. */
+/** Resolves a dynamic reference: if its target has a dynamic anchor, the outermost such anchor in scope applies. */
 function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext): Check | null {
   if (typeof uri !== 'string') return null
   const target = references.find(uri, scoped)
@@ -199,9 +206,9 @@ function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext)
   const [keyword, anchor] = scoped.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
   const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
   if (!isDynamic(target.schema)) return at(target)
-  return (value, run, evaluated) => {
-    const base = run.scope.find(each => isDynamic(references.anchor(each, name)?.schema))
-    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluated)
+  return (value, run, evaluatedKeys) => {
+    const base = run.scope.find(baseUri => isDynamic(references.anchor(baseUri, name)?.schema))
+    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluatedKeys)
   }
 }
 
@@ -211,11 +218,11 @@ function dynamicReference(uri: Json, { references, scoped, at }: KeywordContext)
  */
 function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: Evaluation) => readonly Check[] {
   const byConstant = new Map<string, Check[]>()
-  const others: Check[] = []
+  const otherChecks: Check[] = []
   for (const schema of isArray(schemas) ? schemas : []) {
     const check = context.sub(schema)
     const constants = constantsOf(schema, context)
-    if (constants === null) others.push(check)
+    if (constants === null) otherChecks.push(check)
     for (const key of new Set(constants?.map(constant => keyOf(constant, null)))) {
       const checks = byConstant.get(key) ?? []
       checks.push(check)
@@ -223,10 +230,10 @@ function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: 
     }
   }
   return (value, run) => {
-    const selected = byConstant.size > 0 && isScalar(value) ? byConstant.get(keyOf(value, run)) : undefined
-    if (selected === undefined) return others
-    run.spend((selected.length + others.length) / 8)
-    return [...selected, ...others]
+    const constantChecks = byConstant.size > 0 && isScalar(value) ? byConstant.get(keyOf(value, run)) : undefined
+    if (constantChecks === undefined) return otherChecks
+    run.spend((constantChecks.length + otherChecks.length) / 8)
+    return [...constantChecks, ...otherChecks]
   }
 }
 

@@ -3,15 +3,15 @@ import { compareDecimals, type Decimal, decimalOf, isMultipleOf } from '../decim
 import { digitsOf, isArray, isObject, type Json, numberOf, writeJson } from '../json-text.ts'
 import { type Check, type Evaluation, fail, type Keyword } from './evaluation.ts'
 
-/** Characters of a string that count as one step. */
+/** The number of string characters that count as one step towards the validation work limit. */
 const CHARS_PER_STEP = 64
 
-const TYPES: ReadonlyMap<Json, (value: Json) => boolean> = new Map<Json, (value: Json) => boolean>([
+const TYPE_PREDICATES: ReadonlyMap<Json, (value: Json) => boolean> = new Map<Json, (value: Json) => boolean>([
   ['null', value => value === null],
   ['boolean', value => typeof value === 'boolean'],
   ['string', value => typeof value === 'string'],
   ['number', value => numberOf(value) !== null],
-  ['integer', value => (typeof value === 'number' ? Number.isInteger(value) : (exact(value)?.exponent ?? -1) >= 0)],
+  ['integer', value => (typeof value === 'number' ? Number.isInteger(value) : (toDecimal(value)?.exponent ?? -1) >= 0)],
   ['array', isArray],
   ['object', isObject]
 ])
@@ -20,31 +20,33 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
   type(argument, { schema }) {
     const names = isArray(argument) ? argument : [argument]
     // OpenAPI's `nullable` is common in generated schemas.
-    const tests = [...names, ...(schema['nullable'] === true ? ['null'] : [])].flatMap(name => TYPES.get(name) ?? [])
+    const tests = [...names, ...(schema['nullable'] === true ? ['null'] : [])].flatMap(
+      name => TYPE_PREDICATES.get(name) ?? []
+    )
     const reason = `must be ${names.filter(name => typeof name === 'string').join()}`
     return value => (tests.some(test => test(value)) ? null : fail(reason))
   },
   enum: argument => (isArray(argument) ? equalsOneOf(argument, 'must be one of the values in enum') : null),
   const: (argument, { scoped }) => (scoped.draft > 4 ? equalsOneOf([argument], 'must equal the value of const') : null),
-  minimum: (limit, { schema }) => bound(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
-  maximum: (limit, { schema }) => bound(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
-  exclusiveMinimum: limit => bound(limit, '>'),
-  exclusiveMaximum: limit => bound(limit, '<'),
+  minimum: (limit, { schema }) => boundCheck(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
+  maximum: (limit, { schema }) => boundCheck(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
+  exclusiveMinimum: limit => boundCheck(limit, '>'),
+  exclusiveMaximum: limit => boundCheck(limit, '<'),
   multipleOf(argument) {
-    const step = exact(argument)
+    const step = toDecimal(argument)
     return value => {
-      const number = exact(value)
+      const number = toDecimal(value)
       return step === null || number === null || isMultipleOf(number, step)
         ? null
         : fail(`must be a multiple of ${writeJson(argument)}`)
     }
   },
-  minLength: limit => size(limit, 'fewer', 'characters'),
-  maxLength: limit => size(limit, 'more', 'characters'),
-  minItems: limit => size(limit, 'fewer', 'items'),
-  maxItems: limit => size(limit, 'more', 'items'),
-  minProperties: limit => size(limit, 'fewer', 'properties'),
-  maxProperties: limit => size(limit, 'more', 'properties'),
+  minLength: limit => sizeCheck(limit, 'fewer', 'characters'),
+  maxLength: limit => sizeCheck(limit, 'more', 'characters'),
+  minItems: limit => sizeCheck(limit, 'fewer', 'items'),
+  maxItems: limit => sizeCheck(limit, 'more', 'items'),
+  minProperties: limit => sizeCheck(limit, 'fewer', 'properties'),
+  maxProperties: limit => sizeCheck(limit, 'more', 'properties'),
   pattern(argument, { patterns }) {
     if (typeof argument !== 'string') return null
     const pattern = patterns.get(argument)
@@ -69,7 +71,7 @@ export function requires(names: readonly Json[]): Check {
   }
 }
 
-function exact(value: Json): Decimal | null {
+function toDecimal(value: Json): Decimal | null {
   const digits = digitsOf(value)
   return digits === null ? null : decimalOf(digits)
 }
@@ -87,17 +89,17 @@ export function keyOf(value: Json, run: Evaluation | null): string {
     const members = Object.entries(value).map(([name, item]) => `${writeJson(name)}:${keyOf(item, run)}`)
     return `{${members.sort().join()}}`
   }
-  const number = exact(value)
+  const number = toDecimal(value)
   return number === null ? writeJson(value) : `${number.units}e${number.exponent}`
 }
 
-function bound(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | null {
-  const rounded = numberOf(limit)
-  if (rounded === null) return null
+function boundCheck(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | null {
+  const roundedLimit = numberOf(limit)
+  if (roundedLimit === null) return null
   return value => {
     const number = numberOf(value)
     if (number === null) return null
-    const order = number === rounded ? exactOrder(value, limit) : number - rounded
+    const order = number === roundedLimit ? exactOrder(value, limit) : number - roundedLimit
     return operator.includes(order < 0 ? '<' : order > 0 ? '>' : '=')
       ? null
       : fail(`must be ${operator} ${writeJson(limit)}`)
@@ -106,26 +108,26 @@ function bound(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | null {
 
 /** The exact order of two numbers that round to the same double. */
 function exactOrder(value: Json, limit: Json): number {
-  const [left, right] = [exact(value), exact(limit)]
+  const [left, right] = [toDecimal(value), toDecimal(limit)]
   return left === null || right === null ? 0 : compareDecimals(left, right)
 }
 
-const SIZES = {
+const SIZE_FUNCTIONS = {
   characters: (value: Json) =>
     typeof value === 'string' ? value.replace(/[\u{10000}-\u{10ffff}]/gu, '_').length : null,
   items: (value: Json) => (isArray(value) ? value.length : null),
   properties: (value: Json) => (isObject(value) ? Object.keys(value).length : null)
 }
 
-function size(argument: Json, forbidden: 'fewer' | 'more', unit: keyof typeof SIZES): Check | null {
+function sizeCheck(argument: Json, direction: 'fewer' | 'more', unit: keyof typeof SIZE_FUNCTIONS): Check | null {
   const limit = numberOf(argument)
   if (limit === null) return null
   return (value, run) => {
-    const count = SIZES[unit](value)
+    const count = SIZE_FUNCTIONS[unit](value)
     if (count === null) return null
     run.spend(unit === 'properties' ? count : count / CHARS_PER_STEP)
-    return (forbidden === 'more' ? count > limit : count < limit)
-      ? fail(`has ${forbidden} than ${limit} ${unit}`)
+    return (direction === 'more' ? count > limit : count < limit)
+      ? fail(`has ${direction} than ${limit} ${unit}`)
       : null
   }
 }

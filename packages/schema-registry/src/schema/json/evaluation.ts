@@ -9,9 +9,9 @@ import type { References, ScopedSchema } from './references.ts'
 const STEPS_BASE = 100_000
 const STEPS_PER_BYTE = 20
 const DEPTH_MAX = 1_000
-/** Characters times RE2 instructions that count as one step. */
+/** A pattern match costs (text length × RE2 instructions) / MATCH_COST steps of the work limit. */
 const MATCH_COST = 256
-/** An evaluation on the event loop stops early and charges a match for RE2's slowest case. */
+/** Stricter limits for validation on the event loop, where each pattern match is charged at RE2's worst-case cost. */
 const EVENT_LOOP_STEPS_MAX = 50_000
 const EVENT_LOOP_MATCH_COST = 8
 
@@ -24,8 +24,8 @@ export interface Failure {
 /** The property names or item indexes that keywords have evaluated; null if no `unevaluated*` keyword needs them. */
 export type EvaluatedKeys = Set<string | number> | null
 
-/** Null when the value passes. */
-export type Check = (value: Json, run: Evaluation, evaluated: EvaluatedKeys) => Failure | null
+/** Validates a value. Returns the failure, or null if the value is valid. */
+export type Check = (value: Json, run: Evaluation, evaluatedKeys: EvaluatedKeys) => Failure | null
 
 /** The schema object that contains a keyword. */
 export interface KeywordContext {

@@ -38,74 +38,74 @@ const KEYWORDS_BY_TYPE = {
   number: NUMBER_KEYWORDS,
   string: STRING_KEYWORDS
 }
-const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const
+const COMBINATORS = ['allOf', 'anyOf', 'oneOf'] as const
 const REFERENCE_STEPS_MAX = 100
 
 export class Loader {
   readonly #references: References
-  /** One node for one schema, so that a pair of them is compared once. */
+  /** Caches the node of each subschema, because the comparison recognizes repeated pairs by identity. */
   readonly #nodes = new Map<JsonObject, JsonNode>()
 
   constructor(references: References) {
     this.#references = references
   }
 
-  load(scoped: ScopedSchema, steps = 0): JsonNode {
-    const { schema } = scoped
+  load(scopedSchema: ScopedSchema, steps = 0): JsonNode {
+    const { schema } = scopedSchema
     if (schema === true) return { kind: 'anything' }
     if (schema === false) return { kind: 'nothing' }
     if (!isObject(schema)) throw new SchemaInvalid('a JSON Schema must be an object, true or false')
-    const known = this.#nodes.get(schema)
-    if (known !== undefined) return known
-    const node = this.#build(schema, scoped, steps)
+    const cachedNode = this.#nodes.get(schema)
+    if (cachedNode !== undefined) return cachedNode
+    const node = this.#build(schema, scopedSchema, steps)
     this.#nodes.set(schema, node)
     return node
   }
 
-  #build(schema: JsonObject, scoped: ScopedSchema, steps: number): JsonNode {
+  #build(schema: JsonObject, scopedSchema: ScopedSchema, steps: number): JsonNode {
     const reference = referenceOf(schema)
     if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" is circular`)
     // The siblings of `$ref` apply only since draft 2019-09.
-    const parts = reference !== null && scoped.draft <= 7 ? [] : this.#parts(schema, scoped)
-    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, scoped), steps + 1))
-    const [only] = parts
-    if (only === undefined) return { kind: 'anything' }
-    return parts.length === 1 ? only() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
+    const parts = reference !== null && scopedSchema.draft <= 7 ? [] : this.#parts(schema, scopedSchema)
+    if (reference !== null) parts.unshift(() => this.load(this.#references.find(reference, scopedSchema), steps + 1))
+    const [firstPart] = parts
+    if (firstPart === undefined) return { kind: 'anything' }
+    return parts.length === 1 ? firstPart() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
   }
 
-  #parts(schema: JsonObject, scoped: ScopedSchema): Lazy[] {
+  #parts(schema: JsonObject, scopedSchema: ScopedSchema): Lazy[] {
     const parts: Lazy[] = []
     const add = (node: JsonNode): void => void parts.push(() => node)
-    const child = (json: Json): Lazy => this.#child(json, scoped)
-    const listed = member(schema, 'enum')
-    if (isArray(listed)) add({ kind: 'values', isConst: false, values: listed })
-    for (const how of COMBINED) {
+    const child = (json: Json): Lazy => this.#child(json, scopedSchema)
+    const enumValues = member(schema, 'enum')
+    if (isArray(enumValues)) add({ kind: 'values', isConst: false, values: enumValues })
+    for (const how of COMBINATORS) {
       const subschemas = member(schema, how)
       if (isArray(subschemas))
-        add({ kind: 'combined', how, parts: distinct(subschemas).map(child), isSingle: subschemas.length === 1 })
+        add({ kind: 'combined', how, parts: deduplicate(subschemas).map(child), isSingle: subschemas.length === 1 })
     }
     const not = member(schema, 'not')
     if (not !== undefined) add({ kind: 'not', inner: child(not) })
     const constant = member(schema, 'const')
-    if (constant !== undefined && scoped.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
+    if (constant !== undefined && scopedSchema.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
     const types = member(schema, 'type')
-    const named = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
+    const typeNames = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
-      const each = named.map(type => once(() => this.#ofType(type, schema, scoped)))
-      add({ kind: 'combined', how: 'anyOf', parts: each, isSingle: each.length === 1 })
-    } else if (named[0] !== undefined) add(this.#ofType(named[0], schema, scoped))
+      const typeNodes = typeNames.map(type => once(() => this.#nodeForType(type, schema, scopedSchema)))
+      add({ kind: 'combined', how: 'anyOf', parts: typeNodes, isSingle: typeNodes.length === 1 })
+    } else if (typeNames[0] !== undefined) add(this.#nodeForType(typeNames[0], schema, scopedSchema))
     for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
-      const isNamed = named.includes(type) || (type === 'number' && named.includes('integer'))
-      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, scoped)))
-        add(this.#ofType(type, schema, scoped))
+      const isNamed = typeNames.includes(type) || (type === 'number' && typeNames.includes('integer'))
+      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, scopedSchema)))
+        add(this.#nodeForType(type, schema, scopedSchema))
     }
-    if (scoped.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
+    if (scopedSchema.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
       add({ kind: 'conditional' })
     }
     return parts
   }
 
-  #ofType(type: string, schema: JsonObject, scoped: ScopedSchema): JsonNode {
+  #nodeForType(type: string, schema: JsonObject, scopedSchema: ScopedSchema): JsonNode {
     switch (type) {
       case 'string':
         return { kind: 'string', keywords: schema }
@@ -116,59 +116,63 @@ export class Loader {
       case 'null':
         return { kind: type }
       case 'object':
-        return this.#object(schema, scoped)
+        return this.#object(schema, scopedSchema)
       case 'array':
-        return this.#array(schema, scoped)
+        return this.#array(schema, scopedSchema)
       default:
         throw new SchemaInvalid(`unknown type: [${type}]`)
     }
   }
 
-  #object(schema: JsonObject, scoped: ScopedSchema): JsonObjectNode {
+  #object(schema: JsonObject, scopedSchema: ScopedSchema): JsonObjectNode {
     const properties = entriesOf(schema, 'properties')
     const dependencies = entriesOf(schema, 'dependencies')
     const names = [...dependencies.filter(([, value]) => isArray(value)), ...entriesOf(schema, 'dependentRequired')]
     const schemas = [...dependencies.filter(([, value]) => !isArray(value)), ...entriesOf(schema, 'dependentSchemas')]
-    const required = member(schema, 'required')
+    const requiredNames = member(schema, 'required')
     return {
       kind: 'object',
       keywords: schema,
-      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, scoped)])),
+      properties: new Map(properties.map(([name, json]) => [name, this.#child(json, scopedSchema)])),
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
-      required: new Set(isArray(required) ? required.map(asString) : []),
+      required: new Set(isArray(requiredNames) ? requiredNames.map(asString) : []),
       patterns: entriesOf(schema, 'patternProperties').map(([source, json]) => ({
         source,
-        schema: this.#child(json, scoped)
+        schema: this.#child(json, scopedSchema)
       })),
-      additional: this.#rest(member(schema, 'additionalProperties'), scoped) ?? 'open',
-      unevaluated: scoped.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedProperties'), scoped),
+      additional: this.#contentModel(member(schema, 'additionalProperties'), scopedSchema) ?? 'open',
+      unevaluated:
+        scopedSchema.draft < 2019 ? null : this.#contentModel(member(schema, 'unevaluatedProperties'), scopedSchema),
       dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(asString) : [])])),
-      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, scoped)]))
+      dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, scopedSchema)]))
     }
   }
 
-  #array(schema: JsonObject, scoped: ScopedSchema): JsonArrayNode {
+  #array(schema: JsonObject, scopedSchema: ScopedSchema): JsonArrayNode {
     const items = member(schema, 'items')
-    const prefix = scoped.draft >= 2020 ? member(schema, 'prefixItems') : items
-    const first = isArray(prefix) ? prefix.map(item => this.#child(item, scoped)) : []
-    const additional = member(schema, scoped.draft >= 2020 ? 'items' : 'additionalItems')
+    const prefix = scopedSchema.draft >= 2020 ? member(schema, 'prefixItems') : items
+    const first = isArray(prefix) ? prefix.map(item => this.#child(item, scopedSchema)) : []
+    const additionalSchema = member(schema, scopedSchema.draft >= 2020 ? 'items' : 'additionalItems')
     // `items: false` forbids all items, and `items: true` constrains nothing.
-    const constrainsItems = items !== undefined && items !== true && !(scoped.draft >= 2020 && items === false)
+    const constrainsItems = items !== undefined && items !== true && !(scopedSchema.draft >= 2020 && items === false)
     const appliesToAllItems = constrainsItems && !isArray(items) && first.length === 0
     return {
       kind: 'array',
       keywords: schema,
-      all: appliesToAllItems ? this.#child(items, scoped) : null,
+      all: appliesToAllItems ? this.#child(items, scopedSchema) : null,
       first,
-      additional: (scoped.draft >= 2020 && appliesToAllItems ? null : this.#rest(additional, scoped)) ?? 'open',
-      unevaluated: scoped.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), scoped)
+      additional:
+        (scopedSchema.draft >= 2020 && appliesToAllItems ? null : this.#contentModel(additionalSchema, scopedSchema)) ??
+        'open',
+      unevaluated:
+        scopedSchema.draft < 2019 ? null : this.#contentModel(member(schema, 'unevaluatedItems'), scopedSchema)
     }
   }
 
-  #rest(json: Json | undefined, scoped: ScopedSchema): Rest | null {
+  #contentModel(json: Json | undefined, scopedSchema: ScopedSchema): Rest | null {
     if (json === undefined) return null
     if (json === true) return 'open'
-    return json === false ? 'closed' : this.#child(json, scoped)
+    return json === false ? 'closed' : this.#child(json, scopedSchema)
   }
 
   #child(schema: Json, parent: ScopedSchema): Lazy {
@@ -181,7 +185,7 @@ function impliesType(schema: JsonObject, keyword: string, { draft }: ScopedSchem
   return member(schema, keyword) !== undefined && !(keyword === 'format' && draft >= 2019)
 }
 
-function distinct(schemas: readonly Json[]): Json[] {
+function deduplicate(schemas: readonly Json[]): Json[] {
   return [...new Map(schemas.map(schema => [comparable(schema), schema])).values()]
 }
 

@@ -44,7 +44,7 @@ const VOCABULARIES = [
   validation2020
 ] as unknown as readonly JsonObject[]
 
-const BY_URI = new Map(
+const META_SCHEMAS_BY_URI = new Map(
   [...Object.values(META_SCHEMAS), ...VOCABULARIES].map(schema => [
     withoutScheme((schema['$id'] ?? schema['id']) as string),
     schema
@@ -52,7 +52,7 @@ const BY_URI = new Map(
 )
 
 export function metaSchemaAt(uri: string): Json | undefined {
-  return BY_URI.get(withoutScheme(uri))
+  return META_SCHEMAS_BY_URI.get(withoutScheme(uri))
 }
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020

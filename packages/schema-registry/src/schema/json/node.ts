@@ -12,13 +12,13 @@ export type JsonNode =
   | JsonObjectNode
   | JsonArrayNode
 
-/** Built on first use, because schemas may be recursive. */
+/** A node that is built on first use, because schemas may be recursive. */
 export type Lazy = () => JsonNode
 
 export interface Combined {
   readonly kind: 'combined'
   readonly how: 'allOf' | 'anyOf' | 'oneOf'
-  /** Without duplicates. */
+  /** The subschemas, without duplicates. */
   readonly parts: readonly Lazy[]
   /** The source has exactly one part. A repeated part is not single: `oneOf` with a duplicate accepts nothing. */
   readonly isSingle: boolean

@@ -4,8 +4,8 @@ import { isObject, type JsonObject } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 
 /** ECMA-262 counts these as `\s`; RE2 counts ASCII only. */
-const SPACE = String.raw`\t-\r \x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}`
-/** RE2 knows the short names of Unicode categories. */
+const WHITESPACE = String.raw`\t-\r \x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}`
+/** Maps long Unicode category names to the short names that RE2 requires. */
 const CATEGORIES: ReadonlyMap<string, string> = new Map([
   ['Letter', 'L'],
   ['Lowercase_Letter', 'Ll'],
@@ -21,10 +21,10 @@ const CATEGORIES: ReadonlyMap<string, string> = new Map([
 /** In ECMA-262 `.` matches no line terminator; RE2 excludes `\n` only. */
 const DOT = String.raw`[^\n\r\x{2028}\x{2029}]`
 /** The `s` flag, Java's quoting and POSIX classes change what a dot means, so RE2 interprets it in such a pattern. */
-const OTHER_DOT = /\(\?[a-z]*s[a-z]*[-:)]|\\Q|\[:[a-z]+:\]/
+const DOT_MODIFIERS = /\(\?[a-z]*s[a-z]*[-:)]|\\Q|\[:[a-z]+:\]/
 const TOKEN = /\\[pP]\{[\w=]+\}|\\u\{\w+\}|\\u[dD][89abAB]\w\w\\u\w{4}|\\u\w{4}|\\c[A-Za-z]|\\[^]|[[\].]/g
 const ATOM = /\\[pPu]\{[\w=]+\}|\\[^]|\[(?:\\[^]|[^\\\]])*\]?|\{(\d+)(?:,(\d*))?\}|[^]/g
-/** Compile time grows faster than the length. */
+/** The maximum pattern length, because compile time grows superlinearly with it. */
 const PATTERN_CHARS_MAX = 10_000
 /** `sizeOf` limits for one pattern and for a schema's distinct patterns, which compile on the event loop. */
 const PATTERN_SIZE_MAX = 20_000
@@ -32,16 +32,16 @@ const TOTAL_SIZE_MAX = 200_000
 
 /** The compiled patterns of one schema. */
 export class Patterns {
-  readonly #compiled = new Map<string, RE2JS | null>()
+  readonly #compiledPatterns = new Map<string, RE2JS | null>()
   #totalSize = 0
 
-  /** Null as for `compilePattern`, and past the total size, which only a schema that was not validated can reach. */
+  /** Returns null if RE2 cannot compile the pattern, or if an unvalidated schema exceeds TOTAL_SIZE_MAX. */
   get(source: string): RE2JS | null {
-    if (!this.#compiled.has(source)) {
+    if (!this.#compiledPatterns.has(source)) {
       this.#totalSize += sizeOf(source) ?? 0
-      this.#compiled.set(source, this.#totalSize > TOTAL_SIZE_MAX ? null : compilePattern(source))
+      this.#compiledPatterns.set(source, this.#totalSize > TOTAL_SIZE_MAX ? null : compilePattern(source))
     }
-    return this.#compiled.get(source) ?? null
+    return this.#compiledPatterns.get(source) ?? null
   }
 }
 
@@ -51,10 +51,10 @@ export function checkPatterns(schemas: Iterable<JsonObject>): void {
     ...(typeof pattern === 'string' ? [pattern] : []),
     ...(isObject(patternProperties) ? Object.keys(patternProperties) : [])
   ])
-  const total = [...new Set(sources)].reduce((sum, source) => sum + (sizeOf(source) ?? 0), 0)
-  if (total > TOTAL_SIZE_MAX) {
+  const totalSize = [...new Set(sources)].reduce((sum, source) => sum + (sizeOf(source) ?? 0), 0)
+  if (totalSize > TOTAL_SIZE_MAX) {
     throw new SchemaInvalid(
-      `its patterns have ${total} elements with repetitions expanded; the limit is ${TOTAL_SIZE_MAX}`
+      `its patterns have ${totalSize} elements with repetitions expanded; the limit is ${TOTAL_SIZE_MAX}`
     )
   }
 }
@@ -85,13 +85,13 @@ export function compilePattern(pattern: string): RE2JS | null {
 
 function inRe2Syntax(pattern: string): string {
   let isInClass = false
-  const dot = OTHER_DOT.test(pattern) ? '.' : DOT
+  const dot = DOT_MODIFIERS.test(pattern) ? '.' : DOT
   return pattern.replace(TOKEN, token => {
     if (token === '.') return isInClass ? token : dot
     if (token.length === 1) isInClass = token === '['
     const [, letter = ''] = token
-    if (letter === 's') return isInClass ? SPACE : `[${SPACE}]`
-    if (letter === 'S' && !isInClass) return `[^${SPACE}]`
+    if (letter === 's') return isInClass ? WHITESPACE : `[${WHITESPACE}]`
+    if (letter === 'S' && !isInClass) return `[^${WHITESPACE}]`
     if (token.length <= 2) return token
     if (letter === 'c') return `\\x{${(token.charCodeAt(2) % 32).toString(16)}}`
     if (token.startsWith('\\u{')) return `\\x${token.slice(2)}`

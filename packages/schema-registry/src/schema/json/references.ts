@@ -3,13 +3,20 @@ import { isArray, isObject, type Json, type JsonObject, member } from '../json-t
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { type Draft, draftOf, idKeyword, metaSchemaAt } from './meta-schemas.ts'
 
-/** Schemas without an id get one, so that relative references have something to be relative to. */
-const NO_ID = 'registry:/'
+/** The base URI against which relative references resolve in a schema without `$id`. */
+const DEFAULT_BASE_URI = 'registry:/'
 /** Keywords whose values are instances, in which `$ref` and `$id` mean nothing. */
-const DATA = new Set(['enum', 'const', 'default', 'examples'])
+const DATA_KEYWORDS = new Set(['enum', 'const', 'default', 'examples'])
 /** Keywords whose values map names to schemas; those names are not keywords. */
-const MAPS = new Set(['properties', 'patternProperties', 'definitions', '$defs', 'dependencies', 'dependentSchemas'])
-const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef']
+const SCHEMA_MAP_KEYWORDS = new Set([
+  'properties',
+  'patternProperties',
+  'definitions',
+  '$defs',
+  'dependencies',
+  'dependentSchemas'
+])
+const REFERENCE_KEYWORDS = ['$ref', '$dynamicRef', '$recursiveRef']
 /** The longest chain of `$ref` and `allOf` that apply to the same value. */
 const CHAIN_MAX = 100
 
@@ -29,12 +36,12 @@ export class References {
   /** Subschemas of the root document that have a reference. */
   readonly #referrers: readonly ScopedSchema[]
 
-  constructor(schema: Json, registered: ReadonlyMap<string, Json>) {
+  constructor(schema: Json, referencedSchemas: ReadonlyMap<string, Json>) {
     const draft = draftOf(schema)
-    this.root = this.#addDocument(schema, NO_ID, draft)
+    this.root = this.#addDocument(schema, DEFAULT_BASE_URI, draft)
     this.#referrers = [...this.#scopedSchemas].flatMap(([json, scoped]) => (referenceOf(json) === null ? [] : [scoped]))
-    for (const [name, json] of registered) {
-      const scoped = this.#addDocument(json, resolve(withoutFragment(name), NO_ID), draft)
+    for (const [name, json] of referencedSchemas) {
+      const scoped = this.#addDocument(json, resolve(withoutFragment(name), DEFAULT_BASE_URI), draft)
       for (const uri of [withoutFragment(name), resolve(withoutFragment(name), this.root.base)]) {
         if (!this.#resources.has(uri)) this.#resources.set(uri, scoped)
       }
@@ -56,29 +63,31 @@ export class References {
     const fragment = fragmentOf(reference)
     const target = withoutFragment(reference)
     const uri = target === '' ? base : resolve(target, base)
-    const resource = this.#resources.get(uri) ?? this.#resources.get(target) ?? this.#meta(uri)
+    const resource = this.#resources.get(uri) ?? this.#resources.get(target) ?? this.#loadMetaSchema(uri)
     if (resource === undefined) {
       throw new SchemaInvalid(
         `$ref "${reference}" is neither in this schema nor among its references; remote schemas are not fetched`
       )
     }
     if (fragment === '') return resource
-    const found = fragment.startsWith('/') ? this.#pointer(resource, fragment) : this.anchor(resource.base, fragment)
-    if (found === undefined) throw new SchemaInvalid(`$ref "${reference}": there is no #${fragment}`)
-    return found
+    const subschema = fragment.startsWith('/')
+      ? this.#resolvePointer(resource, fragment)
+      : this.anchor(resource.base, fragment)
+    if (subschema === undefined) throw new SchemaInvalid(`$ref "${reference}": there is no #${fragment}`)
+    return subschema
   }
 
-  /** An empty name stands for the resource itself. */
+  /** Looks up an anchor in the resource at `base`. An empty name returns the resource's root schema. */
   anchor(base: string, name: string): ScopedSchema | undefined {
     return name === '' ? this.#resources.get(base) : this.#anchors.get(`${base}#${name}`)
   }
 
   /** Throws SchemaInvalid for an unresolved reference, or for a cycle that never descends into the value. */
   check(): void {
-    const finite = new Set<JsonObject>()
+    const acyclicSchemas = new Set<JsonObject>()
     const follow = (scoped: ScopedSchema, length: number): void => {
       const { schema } = scoped
-      if (!isObject(schema) || finite.has(schema)) return
+      if (!isObject(schema) || acyclicSchemas.has(schema)) return
       const reference = referenceOf(schema)
       if (length > CHAIN_MAX && reference !== null) {
         throw new SchemaInvalid(`$ref "${reference}" is circular, or passes through more than ${CHAIN_MAX} schemas`)
@@ -87,17 +96,17 @@ export class References {
       if (target !== null && reference === schema['$ref']) follow(target, length + 1)
       const parts = reference !== null && scoped.draft <= 7 ? undefined : member(schema, 'allOf')
       if (isArray(parts)) for (const part of parts) follow(this.scopedSchemaOf(part, scoped), length + 1)
-      finite.add(schema)
+      acyclicSchemas.add(schema)
     }
     for (const scoped of this.#referrers) follow(scoped, 0)
   }
 
-  #meta(uri: string): ScopedSchema | undefined {
+  #loadMetaSchema(uri: string): ScopedSchema | undefined {
     const schema = metaSchemaAt(uri)
     return schema === undefined ? undefined : this.#addDocument(schema, uri, draftOf(schema))
   }
 
-  #pointer(resource: ScopedSchema, pointer: string): ScopedSchema | undefined {
+  #resolvePointer(resource: ScopedSchema, pointer: string): ScopedSchema | undefined {
     let scoped = resource
     for (const token of pointer.slice(1).split('/')) {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~')
@@ -110,36 +119,37 @@ export class References {
   }
 
   #addDocument(schema: Json, uri: string, draft: Draft): ScopedSchema {
-    const outer = { schema, draft: draftOf(schema, draft), base: uri }
-    this.#index(schema, outer)
-    const scoped = this.scopedSchemaOf(schema, outer)
+    const parent = { schema, draft: draftOf(schema, draft), base: uri }
+    this.#index(schema, parent)
+    const scoped = this.scopedSchemaOf(schema, parent)
     if (!this.#resources.has(uri)) this.#resources.set(uri, scoped)
     return scoped
   }
 
-  #index(schema: Json, outer: ScopedSchema): void {
-    if (isArray(schema)) for (const item of schema) this.#index(item, outer)
+  #index(schema: Json, parent: ScopedSchema): void {
+    if (isArray(schema)) for (const item of schema) this.#index(item, parent)
     if (!isObject(schema) || this.#scopedSchemas.has(schema)) return
-    const id = member(schema, idKeyword(outer.draft))
+    const id = member(schema, idKeyword(parent.draft))
     // Up to draft 7, `$ref` hides its siblings. A document still keeps its id.
-    const isHidden = outer.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== outer.schema
-    const own = typeof id === 'string' && !isHidden ? id : ''
-    const isResource = withoutFragment(own) !== ''
-    const base = isResource ? resolve(withoutFragment(own), outer.base) : outer.base
-    const scoped = { schema, base, draft: isResource ? draftOf(schema, outer.draft) : outer.draft }
+    const isHidden = parent.draft <= 7 && typeof schema['$ref'] === 'string' && schema !== parent.schema
+    const declaredId = typeof id === 'string' && !isHidden ? id : ''
+    const isResource = withoutFragment(declaredId) !== ''
+    const base = isResource ? resolve(withoutFragment(declaredId), parent.base) : parent.base
+    const scoped = { schema, base, draft: isResource ? draftOf(schema, parent.draft) : parent.draft }
     this.#scopedSchemas.set(schema, scoped)
     if (isResource && !this.#resources.has(base)) this.#resources.set(base, scoped)
-    for (const name of [fragmentOf(own), schema['$anchor'], schema['$dynamicAnchor']]) {
+    for (const name of [fragmentOf(declaredId), schema['$anchor'], schema['$dynamicAnchor']]) {
       if (typeof name === 'string' && name !== '') this.#anchors.set(`${base}#${name}`, scoped)
     }
     for (const [key, value] of Object.entries(schema)) {
-      if (!DATA.has(key)) this.#index(MAPS.has(key) && isObject(value) ? Object.values(value) : value, scoped)
+      if (!DATA_KEYWORDS.has(key))
+        this.#index(SCHEMA_MAP_KEYWORDS.has(key) && isObject(value) ? Object.values(value) : value, scoped)
     }
   }
 }
 
 export function referenceOf(schema: JsonObject): string | null {
-  return REFERENCES.map(key => schema[key]).find(value => typeof value === 'string') ?? null
+  return REFERENCE_KEYWORDS.map(key => schema[key]).find(value => typeof value === 'string') ?? null
 }
 
 export function fragmentOf(uri: string): string {
@@ -156,6 +166,6 @@ function resolve(uri: string, base: string): string {
 }
 
 function withoutFragment(uri: string): string {
-  const mark = uri.indexOf('#')
-  return mark === -1 ? uri : uri.slice(0, mark)
+  const hashIndex = uri.indexOf('#')
+  return hashIndex === -1 ? uri : uri.slice(0, hashIndex)
 }

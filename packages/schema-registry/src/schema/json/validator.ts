@@ -9,11 +9,11 @@ import type { References, ScopedSchema } from './references.ts'
 
 const KEYWORDS = Object.entries({ ...ASSERTIONS, ...APPLICATORS })
 
-const ALWAYS: Check = (_value, run) => {
+const ACCEPT_ALL: Check = (_value, run) => {
   run.spend(1)
   return null
 }
-const NEVER: Check = (_value, run) => {
+const REJECT_ALL: Check = (_value, run) => {
   run.spend(1)
   return fail('is not allowed here')
 }
@@ -36,20 +36,20 @@ export class Validator {
 
   #checkAt(scoped: ScopedSchema): Check {
     const { schema, draft, base } = scoped
-    if (!isObject(schema)) return schema === false ? NEVER : ALWAYS
-    const known = this.#checks.get(schema)
-    if (known !== undefined) return known
-    const collects = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
+    if (!isObject(schema)) return schema === false ? REJECT_ALL : ACCEPT_ALL
+    const cachedCheck = this.#checks.get(schema)
+    if (cachedCheck !== undefined) return cachedCheck
+    const tracksEvaluatedKeys = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
     let keywords: readonly Check[] | null = null
-    const check: Check = (value, run, evaluated) => {
+    const check: Check = (value, run, evaluatedKeys) => {
       keywords ??= this.#keywordsOf(schema, scoped)
       // `unevaluated*` does not see what the siblings of this schema have evaluated.
-      const own: EvaluatedKeys = collects ? new Set() : evaluated
+      const localKeys: EvaluatedKeys = tracksEvaluatedKeys ? new Set() : evaluatedKeys
       let failure: Failure | null = null
       run.enter(base)
-      for (const keyword of keywords) failure ??= keyword(value, run, own)
+      for (const keyword of keywords) failure ??= keyword(value, run, localKeys)
       run.scope.pop()
-      if (own !== evaluated) for (const key of own ?? []) evaluated?.add(key)
+      if (localKeys !== evaluatedKeys) for (const key of localKeys ?? []) evaluatedKeys?.add(key)
       return failure
     }
     this.#checks.set(schema, check)

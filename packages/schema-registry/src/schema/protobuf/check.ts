@@ -8,7 +8,7 @@ const KEY_TYPES = SCALARS.filter(type => !['double', 'float', 'bytes'].includes(
 /** Throws SchemaInvalid with the name of the message or field at fault. */
 export function checkProto(types: ProtoTypes): void {
   const { file } = types
-  unique([...file.messages, ...file.enums], file.package || 'the file')
+  checkUniqueNames([...file.messages, ...file.enums], file.package || 'the file')
   for (const message of file.messages) checkMessage(message, file.package, types)
   for (const item of file.enums) checkEnum(item, file.syntax === 'proto3')
 }
@@ -16,21 +16,21 @@ export function checkProto(types: ProtoTypes): void {
 function checkMessage(message: ProtoMessage, scope: string, types: ProtoTypes): void {
   const name = qualifiedName(scope, message.name)
   const fields = allFields(message).map(({ field }) => field)
-  unique([...fields, ...message.oneOfs], name)
-  unique([...innerMessages(message), ...message.enums], name)
-  const numbers = new Map<number, ProtoField>()
+  checkUniqueNames([...fields, ...message.oneOfs], name)
+  checkUniqueNames([...innerMessages(message), ...message.enums], name)
+  const fieldsByNumber = new Map<number, ProtoField>()
   for (const field of fields) {
-    const other = numbers.get(field.number)
-    if (other !== undefined) {
+    const conflictingField = fieldsByNumber.get(field.number)
+    if (conflictingField !== undefined) {
       throw new SchemaInvalid(
-        `fields '${other.name}' and '${field.name}' of ${name} have the same number, ${field.number}`
+        `fields '${conflictingField.name}' and '${field.name}' of ${name} have the same number, ${field.number}`
       )
     }
-    numbers.set(field.number, field)
+    fieldsByNumber.set(field.number, field)
     checkType(field, name, types)
   }
   checkReserved(message, fields, name)
-  for (const inner of innerMessages(message)) checkMessage(inner, name, types)
+  for (const nestedMessage of innerMessages(message)) checkMessage(nestedMessage, name, types)
   for (const item of message.enums) checkEnum(item, types.file.syntax === 'proto3')
 }
 
@@ -51,10 +51,10 @@ function checkType({ name, type, map, group }: ProtoField, owner: string, types:
   if (map !== null && !KEY_TYPES.includes(map.key)) {
     throw new SchemaInvalid(`field '${name}' of ${owner}: ${map.key} cannot be the key of a map`)
   }
-  const used = map?.value ?? type
-  if (SCALARS.includes(used) || types.find(used, owner) !== undefined || types.files.opaque.size > 0) return
+  const valueType = map?.value ?? type
+  if (SCALARS.includes(valueType) || types.find(valueType, owner) !== undefined || types.files.opaque.size > 0) return
   throw new SchemaInvalid(
-    `field '${name}' of ${owner} has the type '${used}', which neither the file nor its imports define`
+    `field '${name}' of ${owner} has the type '${valueType}', which neither the file nor its imports define`
   )
 }
 
@@ -62,13 +62,13 @@ function checkEnum({ name, values }: ProtoEnum, isProto3: boolean): void {
   const [first] = values
   if (first === undefined) throw new SchemaInvalid(`enum ${name} has no values`)
   if (isProto3 && first.number !== 0) throw new SchemaInvalid(`the first value of enum ${name} must be 0 in proto3`)
-  unique(values, name)
+  checkUniqueNames(values, name)
 }
 
-function unique(named: readonly { readonly name: string }[], owner: string): void {
-  const seen = new Set<string>()
-  for (const { name } of named) {
-    if (seen.has(name)) throw new SchemaInvalid(`'${name}' is defined twice in ${owner}`)
-    seen.add(name)
+function checkUniqueNames(definitions: readonly { readonly name: string }[], owner: string): void {
+  const seenNames = new Set<string>()
+  for (const { name } of definitions) {
+    if (seenNames.has(name)) throw new SchemaInvalid(`'${name}' is defined twice in ${owner}`)
+    seenNames.add(name)
   }
 }

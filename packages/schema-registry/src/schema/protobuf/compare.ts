@@ -35,10 +35,10 @@ function samePackage({ reader, writer }: Pair<Scope>): Requirements {
 
 /** A record may hold any message of the writer, so the reader needs all of them. */
 function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
-  const declared = new Map(reader.nested().map(({ name, scope }) => [name, scope]))
+  const readerMessages = new Map(reader.nested().map(({ name, scope }) => [name, scope]))
   return writer.nested().flatMap(({ name, isMapEntry, scope }): Requirements => {
     if (isMapEntry) return []
-    const counterpart = declared.get(name)
+    const counterpart = readerMessages.get(name)
     if (counterpart !== undefined) return [{ anyOf: [{ reader: counterpart, writer: scope }], step: '' }]
     const describe = (r: string, w: string): string =>
       `the ${w} schema can write message ${scope.fullName}, which the ${r} schema does not declare`
@@ -48,24 +48,27 @@ function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
 
 function pairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
   return [...fields.reader.values()].flatMap(field => {
-    const [read, written] = [field.value, fields.writer.get(field.number)?.value]
-    if (written === undefined) return []
-    const entries = read.entry.slice(0, written.entry.length)
+    const [dest, source] = [field.value, fields.writer.get(field.number)?.value]
+    if (source === undefined) return []
+    const entries = dest.entry.slice(0, source.entry.length)
     const values = [
-      { reader: read, writer: written },
-      ...entries.map((reader, index) => ({ reader, writer: written.entry[index] as Value }))
+      { reader: dest, writer: source },
+      ...entries.map((reader, index) => ({ reader, writer: source.entry[index] as Value }))
     ]
     const path = pathOf(scopes.reader, field)
     const subject = (r: string, w: string): string =>
-      `${nameOf(scopes.reader, field)} is ${typeOf(read)} in the ${r} schema and ${typeOf(written)} in the ${w} schema:`
+      `${nameOf(scopes.reader, field)} is ${typeOf(dest)} in the ${r} schema and ${typeOf(source)} in the ${w} schema:`
     return values.flatMap(pair => {
-      const broken = violations(VALUE_RULES, pair, path, subject)
-      return broken.length > 0 ? broken : importedMessages(scopes, pair, path)
+      const ruleViolations = violations(VALUE_RULES, pair, path, subject)
+      return ruleViolations.length > 0 ? ruleViolations : importedMessages(scopes, pair, path)
     })
   })
 }
 
-/** `nestedMessages` reaches only the schema's own messages. An import with the same text may have other imports. */
+/**
+ * Compares imported message types, which `nestedMessages` does not reach. Imports with identical text are compared too,
+ * because their own imports may differ.
+ */
 function importedMessages(scopes: Pair<Scope>, values: Pair<Value>, path: string): Requirements {
   const [reader, writer] = [values.reader.definition, values.writer.definition]
   if (reader?.kind !== 'message' || writer?.kind !== 'message' || (reader.origin === '' && writer.origin === ''))
@@ -85,19 +88,19 @@ function unpairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
     [...fields[side].values()]
       .filter(({ number }) => !(fields.reader.has(number) && fields.writer.has(number)))
       .flatMap(field => {
-        const unpaired = { side, field, isOneOfRetained: field.oneOf !== null && retainedOneOfs.has(field.oneOf) }
+        const unpairedField = { side, field, isOneOfRetained: field.oneOf !== null && retainedOneOfs.has(field.oneOf) }
         const scope = scopes[side]
-        return violations(UNPAIRED_FIELD_RULES, unpaired, pathOf(scope, field), () => nameOf(scope, field))
+        return violations(UNPAIRED_FIELD_RULES, unpairedField, pathOf(scope, field), () => nameOf(scope, field))
       })
   )
 }
 
 function oneOfs({ reader }: Pair<Scope>, fields: Fields): Requirements {
   return (reader.message?.oneOfs ?? []).flatMap(({ name, fields: members }) => {
-    const written = members.flatMap(({ number }) => fields.writer.get(number) ?? [])
+    const writerFields = members.flatMap(({ number }) => fields.writer.get(number) ?? [])
     const sources = {
-      plainFields: written.filter(({ oneOf }) => oneOf === null).length,
-      oneOfs: new Set(written.flatMap(({ oneOf }) => oneOf ?? [])).size
+      plainFields: writerFields.filter(({ oneOf }) => oneOf === null).length,
+      oneOfs: new Set(writerFields.flatMap(({ oneOf }) => oneOf ?? [])).size
     }
     return violations(ONEOF_RULES, sources, `${reader.path}/${name}`, () => `oneof '${name}' of ${reader.fullName}`)
   })

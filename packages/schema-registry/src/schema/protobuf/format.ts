@@ -34,8 +34,8 @@ export class ParsedProto implements ParsedSchema {
 
   constructor(text: string, references: ReferencedTexts, isNew: boolean) {
     const files = new Map<string, ProtoReference>()
-    for (const [name, referenced] of references) files.set(name, reference(name, referenced, files))
-    this.types = new ProtoTypes(read(text, files), files)
+    for (const [name, importText] of references) files.set(name, parseReference(name, importText, files))
+    this.types = new ProtoTypes(parseFile(text, files), files)
     this.#isDescriptor = isSerialized(text)
     if (isNew) checkProto(this.types)
   }
@@ -79,12 +79,12 @@ export class ParsedProto implements ParsedSchema {
   }
 }
 
-/** Clients send the text of a file or its serialized descriptor. */
+/** Whether the schema is a Base64-encoded file descriptor rather than .proto source. Clients may send either. */
 export function isSerialized(text: string): boolean {
   return /^[A-Za-z0-9+/\s]+(?:={1,2}\s*)?$/.test(text)
 }
 
-function read(text: string, references: ProtoReferences): ProtoFile {
+function parseFile(text: string, references: ProtoReferences): ProtoFile {
   const descriptor = isSerialized(text) ? decodeDescriptor(text) : null
   if (descriptor === null) return parseProto(text)
   // Custom options are extensions, which the file itself or its imports declare.
@@ -99,9 +99,9 @@ function read(text: string, references: ProtoReferences): ProtoFile {
   }
 }
 
-function reference(name: string, text: string, inner: ProtoReferences): ProtoReference {
+function parseReference(name: string, text: string, references: ProtoReferences): ProtoReference {
   try {
-    return { file: read(text, inner), text }
+    return { file: parseFile(text, references), text }
   } catch (error) {
     if (error instanceof SchemaInvalid) throw new SchemaInvalid(`reference ${name}: ${error.message}`)
     throw error

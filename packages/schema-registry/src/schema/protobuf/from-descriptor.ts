@@ -36,14 +36,14 @@ export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null
 
 export function fromDescriptor(file: wkt.FileDescriptorProto, options: ReadOptions): ProtoFile {
   const reader = new Reader(options, file.syntax === '' || file.syntax === 'proto2')
-  const [exported, weak] = [new Set(file.publicDependency), new Set(file.weakDependency)]
+  const [publicImports, weakImports] = [new Set(file.publicDependency), new Set(file.weakDependency)]
   return {
     syntax:
       file.syntax === 'editions' ? (wkt.Edition[file.edition] ?? '').replace('EDITION_', '') : file.syntax || null,
     package: file.package,
     imports: file.dependency.map((path, index) => ({
       path,
-      kind: exported.has(index) ? 'public' : weak.has(index) ? 'weak' : ''
+      kind: publicImports.has(index) ? 'public' : weakImports.has(index) ? 'weak' : ''
     })),
     options: options(file.options),
     messages: file.messageType.map(message => foldEntries(reader.message(message), 'trailing')),
@@ -72,15 +72,15 @@ class Reader {
   }
 
   message(message: wkt.DescriptorProto): ProtoMessage {
-    const nested = new Map(message.nestedType.map(inner => [inner.name, this.message(inner)]))
+    const nestedMessages = new Map(message.nestedType.map(child => [child.name, this.message(child)]))
     const fields = message.field.map(field => {
-      const read = this.#field(field)
+      const protoField = this.#field(field)
       const name = field.typeName.slice(field.typeName.lastIndexOf('.') + 1)
-      const group = field.type === wkt.FieldDescriptorProto_Type.GROUP ? nested.get(name) : undefined
-      if (group !== undefined) nested.delete(name)
+      const group = field.type === wkt.FieldDescriptorProto_Type.GROUP ? nestedMessages.get(name) : undefined
+      if (group !== undefined) nestedMessages.delete(name)
       return {
         oneOf: oneOfIndex(field),
-        field: group === undefined ? read : { ...read, type: name, group: foldEntries(group, 'all') }
+        field: group === undefined ? protoField : { ...protoField, type: name, group: foldEntries(group, 'all') }
       }
     })
     const byOneOf = Map.groupBy(fields, ({ oneOf }) => oneOf)
@@ -89,11 +89,11 @@ class Reader {
       start,
       Math.min(end - 1, FIELD_NUMBER_MAX)
     ]
-    const entryMark: ProtoOption[] = [{ name: 'map_entry', value: { kind: 'word', word: 'true' } }]
+    const mapEntryOptions: ProtoOption[] = [{ name: 'map_entry', value: { kind: 'word', word: 'true' } }]
     return linkEntries({
       name: message.name,
       reserved: reservedOf(message.reservedRange.map(rangeOf), message.reservedName),
-      options: message.options?.mapEntry === true ? entryMark : this.#options(message.options),
+      options: message.options?.mapEntry === true ? mapEntryOptions : this.#options(message.options),
       fields: fieldsOf(-1),
       oneOfs: message.oneofDecl
         .map(({ name, options }, index) => ({ name, options: this.#options(options), fields: fieldsOf(index) }))
@@ -103,7 +103,7 @@ class Reader {
         options: this.#options(range.options)
       })),
       extends: this.extends(message.extension),
-      messages: [...nested.values()],
+      messages: [...nestedMessages.values()],
       enums: message.enumType.map(item => this.enum(item))
     })
   }
@@ -122,7 +122,10 @@ class Reader {
 
   extends(fields: readonly wkt.FieldDescriptorProto[]): ProtoExtend[] {
     const byExtendee = Map.groupBy(fields, ({ extendee }) => extendee)
-    return [...byExtendee].map(([extendee, own]) => ({ extendee, fields: own.map(field => this.#field(field)) }))
+    return [...byExtendee].map(([extendee, extensions]) => ({
+      extendee,
+      fields: extensions.map(field => this.#field(field))
+    }))
   }
 
   #field(field: wkt.FieldDescriptorProto): ProtoField {

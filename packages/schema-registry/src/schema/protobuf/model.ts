@@ -35,7 +35,7 @@ export interface ProtoOneOf {
   readonly options: readonly ProtoOption[]
 }
 
-/** Inclusive at both ends. */
+/** An inclusive range of field or enum numbers. */
 export type NumberRange = readonly [first: number, last: number]
 
 export interface ProtoReserved {
@@ -169,7 +169,7 @@ export function isMapEntry({ options }: ProtoMessage): boolean {
 export function linkEntries(message: ProtoMessage): ProtoMessage {
   const entries = new Map(message.messages.filter(isMapEntry).map(entry => [entry.name, entry.fields]))
   if (entries.size === 0) return message
-  const linked = (field: ProtoField): ProtoField => {
+  const linkField = (field: ProtoField): ProtoField => {
     const [name = '', owner = message.name] = field.type.split('.').reverse()
     const [key, value] = [1, 2].map(
       fieldNumber => entries.get(name)?.find(({ number }) => number === fieldNumber)?.type
@@ -177,21 +177,21 @@ export function linkEntries(message: ProtoMessage): ProtoMessage {
     if (key === undefined || value === undefined || field.label !== 'repeated' || owner !== message.name) return field
     return { ...field, label: '', type: `map<${key}, ${value}>`, map: { key, value }, entry: field.type }
   }
-  return { ...message, fields: message.fields.map(linked) }
+  return { ...message, fields: message.fields.map(linkField) }
 }
 
 /** Writes maps as `map<…>`, at every depth. `trailing` keeps the entries that shift the index of another message. */
-export function foldEntries(message: ProtoMessage, which: 'all' | 'trailing'): ProtoMessage {
-  const last = which === 'all' ? -1 : message.messages.findLastIndex(inner => !isMapEntry(inner))
-  const used = new Set(message.fields.map(entryName))
-  const retained = message.messages.filter(
-    (inner, index) => index < last || !(isMapEntry(inner) && used.has(inner.name))
+export function foldEntries(message: ProtoMessage, mode: 'all' | 'trailing'): ProtoMessage {
+  const last = mode === 'all' ? -1 : message.messages.findLastIndex(child => !isMapEntry(child))
+  const usedEntryNames = new Set(message.fields.map(entryName))
+  const retainedMessages = message.messages.filter(
+    (child, index) => index < last || !(isMapEntry(child) && usedEntryNames.has(child.name))
   )
-  const names = new Set(retained.map(({ name }) => name))
+  const names = new Set(retainedMessages.map(({ name }) => name))
   return {
     ...message,
     fields: message.fields.map(field => (names.has(entryName(field)) ? field : { ...field, entry: undefined })),
-    messages: retained.map(inner => foldEntries(inner, which))
+    messages: retainedMessages.map(child => foldEntries(child, mode))
   }
 }
 

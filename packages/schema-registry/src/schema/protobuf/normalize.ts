@@ -16,8 +16,8 @@ export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): 
   return {
     ...file,
     syntax: file.syntax === 'proto2' ? null : file.syntax,
-    imports: [...imports.values()].toSorted(by(({ path }) => path)),
-    options: sorted(file.options),
+    imports: [...imports.values()].toSorted(compareBy(({ path }) => path)),
+    options: sortOptions(file.options),
     messages: file.messages.map(message => normalizeMessage(foldEntries(message, entries), file.package, types)),
     enums: file.enums.map(normalizeEnum)
   }
@@ -29,36 +29,36 @@ function normalizeMessage(message: ProtoMessage, scope: string, types: ProtoType
     list.map(field => normalizeField(field, name, types)).toSorted((left, right) => left.number - right.number)
   return {
     ...message,
-    options: sorted(message.options),
+    options: sortOptions(message.options),
     fields: fields(message.fields),
     oneOfs: message.oneOfs
       .map(oneOf => ({ ...oneOf, fields: fields(oneOf.fields) }))
       .toSorted((left, right) => (left.fields[0]?.number ?? 0) - (right.fields[0]?.number ?? 0)),
-    messages: message.messages.map(inner => normalizeMessage(inner, name, types)),
+    messages: message.messages.map(nestedMessage => normalizeMessage(nestedMessage, name, types)),
     enums: message.enums.map(normalizeEnum)
   }
 }
 
 function normalizeField(field: ProtoField, scope: string, types: ProtoTypes): ProtoField {
-  const full = (type: string): string => types.qualify(type, scope)
-  const type = field.map === null ? full(field.type) : `map<${field.map.key}, ${full(field.map.value)}>`
-  const entry = field.entry === undefined ? undefined : full(field.entry)
-  return { ...field, entry, type: field.group === null ? type : field.type, options: sorted(field.options) }
+  const qualify = (type: string): string => types.qualify(type, scope)
+  const type = field.map === null ? qualify(field.type) : `map<${field.map.key}, ${qualify(field.map.value)}>`
+  const entry = field.entry === undefined ? undefined : qualify(field.entry)
+  return { ...field, entry, type: field.group === null ? type : field.type, options: sortOptions(field.options) }
 }
 
 function normalizeEnum(item: ProtoEnum): ProtoEnum {
-  const values = item.values.toSorted((left, right) => left.number - right.number || by(named)(left, right))
-  return { ...item, options: sorted(item.options), values }
+  const values = item.values.toSorted((left, right) => left.number - right.number || compareBy(nameOf)(left, right))
+  return { ...item, options: sortOptions(item.options), values }
 }
 
-function sorted(options: readonly ProtoOption[]): ProtoOption[] {
-  return options.toSorted(by(named))
+function sortOptions(options: readonly ProtoOption[]): ProtoOption[] {
+  return options.toSorted(compareBy(nameOf))
 }
 
-function named({ name }: { readonly name: string }): string {
+function nameOf({ name }: { readonly name: string }): string {
   return name
 }
 
-function by<T>(text: (item: T) => string): (left: T, right: T) => number {
+function compareBy<T>(text: (item: T) => string): (left: T, right: T) => number {
   return (left, right) => (text(left) < text(right) ? -1 : text(left) > text(right) ? 1 : 0)
 }

@@ -34,14 +34,14 @@ export class OptionCodec {
     this.#types = types
   }
 
-  /** `scope` is the full name of what the options belong to. */
+  /** Encodes options as the message `typeName`. `scope` is the full name of the element that declares them. */
   encode(typeName: string, options: readonly ProtoOption[], scope: string): Uint8Array {
     const parts = options.flatMap(option => {
       const [first = '', ...rest] = (option.name.match(/\([^)]*\)|[^.()]+/g) ?? []).map(name =>
         name.replace(/^\((.*)\)$/, '[$1]')
       )
       const value = rest.reduceRight<OptionValue>(
-        (inner, name) => ({ kind: 'message', entries: [[name, inner]] }),
+        (nestedValue, name) => ({ kind: 'message', entries: [[name, nestedValue]] }),
         option.value
       )
       try {
@@ -62,11 +62,14 @@ export class OptionCodec {
       toBinary(schema as DescMessage, options as Message),
       0
     )
-    const named = (key: string): string => key.replace(/^\[(.*)\]$/, '($1)')
+    const toOptionName = (key: string): string => key.replace(/^\[(.*)\]$/, '($1)')
     return entries.flatMap(([key, value]): ProtoOption[] => {
       if (key === 'features' && value.kind === 'message')
-        return value.entries.map(([inner, own]) => ({ name: `${key}.${named(inner)}`, value: own }))
-      return (value.kind === 'list' ? value.items : [value]).map(item => ({ name: named(key), value: item }))
+        return value.entries.map(([feature, featureValue]) => ({
+          name: `${key}.${toOptionName(feature)}`,
+          value: featureValue
+        }))
+      return (value.kind === 'list' ? value.items : [value]).map(item => ({ name: toOptionName(key), value: item }))
     })
   }
 
@@ -75,15 +78,15 @@ export class OptionCodec {
     for (const [key, value] of entries) {
       const member = members.get(key) ?? extensionIn(members, key, scope)
       const { number, type } = member.field
-      const found = this.#typeOf(member)
+      const definition = this.#typeOf(member)
       for (const item of value.kind === 'list' ? value.items : [value]) {
-        const inner = this.#innerMembers(member)
-        if ((inner !== null) !== (item.kind === 'message')) throw new TypeError(key)
-        if (inner !== null && item.kind === 'message')
-          writer.tag(number, WireType.LengthDelimited).bytes(this.#write(inner, item.entries, scope))
-        else if (found?.kind === 'enum') {
-          const named = found.enum.values.find(({ name }) => name === wordOf(item))
-          writer.tag(number, WireType.Varint).int32(named?.number ?? Number(wordOf(item)))
+        const nestedMembers = this.#innerMembers(member)
+        if ((nestedMembers !== null) !== (item.kind === 'message')) throw new TypeError(key)
+        if (nestedMembers !== null && item.kind === 'message')
+          writer.tag(number, WireType.LengthDelimited).bytes(this.#write(nestedMembers, item.entries, scope))
+        else if (definition?.kind === 'enum') {
+          const enumValue = definition.enum.values.find(({ name }) => name === wordOf(item))
+          writer.tag(number, WireType.Varint).int32(enumValue?.number ?? Number(wordOf(item)))
         } else writeScalar(writer.tag(number, wireTypeOf(type)), type, wordOf(item))
       }
     }
@@ -94,24 +97,27 @@ export class OptionCodec {
   #read(members: Members, bytes: Uint8Array, depth: number): Entries {
     if (depth > DEPTH_MAX) throw new RangeError(`an option is nested more than ${DEPTH_MAX} levels deep`)
     const reader = new BinaryReader(bytes)
-    const found: { member: Member; data: Uint8Array }[] = []
+    const wireFields: { member: Member; data: Uint8Array }[] = []
     while (reader.pos < reader.len) {
       const [number, wireType] = reader.tag()
       const member = members.get(number)
       const data = wireType === WireType.LengthDelimited ? reader.bytes() : reader.skip(wireType, number)
-      if (member !== undefined) found.push({ member, data })
+      if (member !== undefined) wireFields.push({ member, data })
     }
-    found.sort((left, right) => left.member.field.number - right.member.field.number)
-    return [...Map.groupBy(found, ({ member }) => member)].flatMap(([member, parts]): Entries => {
+    wireFields.sort((left, right) => left.member.field.number - right.member.field.number)
+    return [...Map.groupBy(wireFields, ({ member }) => member)].flatMap(([member, parts]): Entries => {
       const { label, map } = member.field
       const isList = label === 'repeated' || map !== null
-      const inner = this.#innerMembers(member)
+      const nestedMembers = this.#innerMembers(member)
       const data = parts.map(part => part.data)
       const items =
-        inner === null
-          ? data.flatMap(each => this.#scalars(member, each))
+        nestedMembers === null
+          ? data.flatMap(fieldBytes => this.#scalars(member, fieldBytes))
           : (isList ? data : [Buffer.concat(data)]).map(
-              (each): OptionValue => ({ kind: 'message', entries: this.#read(inner, each, depth + 1) })
+              (fieldBytes): OptionValue => ({
+                kind: 'message',
+                entries: this.#read(nestedMembers, fieldBytes, depth + 1)
+              })
             )
       if (map !== null) items.sort((left, right) => (JSON.stringify(left) < JSON.stringify(right) ? -1 : 1))
       return isList ? [[member.key, { kind: 'list', items }]] : items.slice(-1).map(item => [member.key, item])
@@ -123,16 +129,17 @@ export class OptionCodec {
     const { type } = member.field
     if (type === 'string' || type === 'bytes')
       return [{ kind: 'text', text: Buffer.from(data).toString(type === 'bytes' ? 'latin1' : 'utf8') }]
-    const found = this.#typeOf(member)
+    const definition = this.#typeOf(member)
     const method = [...INT64_TYPES, ...INT32_TYPES, 'bool' as const, 'float' as const, 'double' as const].find(
       name => name === type
     )
     const reader = new BinaryReader(data)
     const words: string[] = []
-    while (reader.pos < reader.len && (method !== undefined || found?.kind === 'enum')) {
+    while (reader.pos < reader.len && (method !== undefined || definition?.kind === 'enum')) {
       const value = reader[method ?? 'int32']()
-      const named = found?.kind === 'enum' ? found.enum.values.find(({ number }) => number === value) : undefined
-      words.push(named?.name ?? String(value).replace('Infinity', 'inf').replace('NaN', 'nan'))
+      const enumValue =
+        definition?.kind === 'enum' ? definition.enum.values.find(({ number }) => number === value) : undefined
+      words.push(enumValue?.name ?? String(value).replace('Infinity', 'inf').replace('NaN', 'nan'))
     }
     return words.map(word => ({ kind: 'word', word }))
   }
@@ -156,18 +163,18 @@ export class OptionCodec {
       scope,
       field: { ...field, name, number, type, map: null }
     })
-    if (field.map !== null) return indexed([part('key', 1, field.map.key), part('value', 2, field.map.value)])
-    const found = this.#typeOf(member)
-    return found?.kind === 'message' ? this.#membersOf(found.fullName) : null
+    if (field.map !== null) return indexMembers([part('key', 1, field.map.key), part('value', 2, field.map.value)])
+    const definition = this.#typeOf(member)
+    return definition?.kind === 'message' ? this.#membersOf(definition.fullName) : null
   }
 
   #membersOf(typeName: string): Members {
-    const known = this.#members.get(typeName)
-    if (known !== undefined) return known
-    const found = this.#find(`.${typeName}`, '')
-    const own = found?.kind === 'message' ? allFields(found.message) : []
-    const members = indexed([
-      ...own.map(({ field }) => ({ key: field.name, field, scope: typeName })),
+    const cachedMembers = this.#members.get(typeName)
+    if (cachedMembers !== undefined) return cachedMembers
+    const definition = this.#find(`.${typeName}`, '')
+    const declaredFields = definition?.kind === 'message' ? allFields(definition.message) : []
+    const members = indexMembers([
+      ...declaredFields.map(({ field }) => ({ key: field.name, field, scope: typeName })),
       ...this.#types
         .extensionsOf(typeName)
         .map(({ field, scope }) => ({ key: `[${qualifiedName(scope, field.name)}]`, field, scope }))
@@ -177,7 +184,7 @@ export class OptionCodec {
   }
 }
 
-function indexed(members: readonly Member[]): Members {
+function indexMembers(members: readonly Member[]): Members {
   return new Map<string | number, Member>(
     members.flatMap(member => [[member.key, member] as const, [member.field.number, member] as const])
   )
@@ -186,10 +193,10 @@ function indexed(members: readonly Member[]): Members {
 /** Resolves `[name]` from the innermost scope outwards. */
 function extensionIn(members: Members, key: string, scope: string): Member {
   const name = key.slice(1, -1)
-  const outer = name.startsWith('.') || scope === '' ? [] : scope.split('.')
-  for (let count = outer.length; count >= 0 && key.startsWith('['); count--) {
-    const found = members.get(`[${qualifiedName(outer.slice(0, count).join('.'), name.replace(/^\./, ''))}]`)
-    if (found !== undefined) return found
+  const scopeParts = name.startsWith('.') || scope === '' ? [] : scope.split('.')
+  for (let count = scopeParts.length; count >= 0 && key.startsWith('['); count--) {
+    const extension = members.get(`[${qualifiedName(scopeParts.slice(0, count).join('.'), name.replace(/^\./, ''))}]`)
+    if (extension !== undefined) return extension
   }
   throw new TypeError(key)
 }
@@ -200,9 +207,9 @@ function writeScalar(writer: BinaryWriter, type: string, word: string): BinaryWr
   if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(word))
   if (type === 'float' || type === 'double') return writer[type](floatOf(word))
   const integer = integerOf(word)
-  const [wide, narrow] = [INT64_TYPES.find(name => name === type), INT32_TYPES.find(name => name === type)]
-  if (integer !== null && wide !== undefined) return writer[wide](integer)
-  if (integer !== null && narrow !== undefined) return writer[narrow](Number(integer))
+  const [int64Type, int32Type] = [INT64_TYPES.find(name => name === type), INT32_TYPES.find(name => name === type)]
+  if (integer !== null && int64Type !== undefined) return writer[int64Type](integer)
+  if (integer !== null && int32Type !== undefined) return writer[int32Type](Number(integer))
   throw new TypeError(word)
 }
 

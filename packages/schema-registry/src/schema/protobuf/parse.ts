@@ -63,7 +63,7 @@ class Parser {
         const kind = tokens.skip('public') ? 'public' : tokens.skip('weak') ? 'weak' : ''
         file.imports.push({ path: tokens.string('a file'), kind })
         tokens.expect(';')
-      } else if (tokens.skip('option')) file.options.push(this.#statement())
+      } else if (tokens.skip('option')) file.options.push(this.#optionStatement())
       else if (tokens.skip('message')) file.messages.push(this.#message())
       else if (tokens.skip('enum')) file.enums.push(this.#enum())
       else if (tokens.skip('extend')) file.extends.push(this.#extend())
@@ -89,7 +89,7 @@ class Parser {
     this.#block(() => {
       if (tokens.skip('message')) message.messages.push(this.#message())
       else if (tokens.skip('enum')) message.enums.push(this.#enum())
-      else if (tokens.skip('option')) message.options.push(this.#statement())
+      else if (tokens.skip('option')) message.options.push(this.#optionStatement())
       else if (tokens.skip('reserved')) message.reserved.push(this.#reserved())
       else if (tokens.skip('extensions')) message.extensions.push(this.#extensions())
       else if (tokens.skip('extend')) message.extends.push(this.#extend())
@@ -103,7 +103,7 @@ class Parser {
     const tokens = this.#tokens
     const oneOf = { name: tokens.name('the name of a oneof'), fields: [] as ProtoField[], options: [] as ProtoOption[] }
     this.#block(() => {
-      if (tokens.skip('option')) oneOf.options.push(this.#statement())
+      if (tokens.skip('option')) oneOf.options.push(this.#optionStatement())
       else oneOf.fields.push(this.#field())
     })
     return oneOf
@@ -113,10 +113,10 @@ class Parser {
     const tokens = this.#tokens
     const label = LABELS.includes(tokens.next.text) ? (tokens.take().text as Label) : ''
     if (tokens.skip('group')) return this.#group(label)
-    const leading = tokens.skip('.') ? '.' : ''
+    const leadingDot = tokens.skip('.') ? '.' : ''
     const word = tokens.name('the type of a field')
     const map = word === 'map' && tokens.skip('<') ? this.#mapTypes() : null
-    const type = map === null ? `${leading}${word}` : `map<${map.key}, ${map.value}>`
+    const type = map === null ? `${leadingDot}${word}` : `map<${map.key}, ${map.value}>`
     const name = tokens.name('the name of a field')
     tokens.expect('=')
     const number = this.#fieldNumber()
@@ -143,8 +143,8 @@ class Parser {
     return { key, value }
   }
 
-  #typeName(what: string): string {
-    return `${this.#tokens.skip('.') ? '.' : ''}${this.#tokens.name(what)}`
+  #typeName(description: string): string {
+    return `${this.#tokens.skip('.') ? '.' : ''}${this.#tokens.name(description)}`
   }
 
   #fieldNumber(): number {
@@ -196,7 +196,7 @@ class Parser {
     const reserved: ProtoReserved[] = []
     const values: { name: string; number: number; options: readonly ProtoOption[] }[] = []
     this.#block(() => {
-      if (tokens.skip('option')) return void options.push(this.#statement())
+      if (tokens.skip('option')) return void options.push(this.#optionStatement())
       if (tokens.skip('reserved')) return void reserved.push(this.#reserved())
       const value = tokens.name('the name of a value')
       tokens.expect('=')
@@ -214,7 +214,7 @@ class Parser {
       methods: [] as ProtoMethod[]
     }
     this.#block(() => {
-      if (tokens.skip('option')) return void service.options.push(this.#statement())
+      if (tokens.skip('option')) return void service.options.push(this.#optionStatement())
       tokens.expect('rpc')
       const name = tokens.name('the name of a method')
       const input = this.#parameter()
@@ -224,7 +224,7 @@ class Parser {
       if (tokens.next.text === '{') {
         this.#block(() => {
           tokens.expect('option')
-          options.push(this.#statement())
+          options.push(this.#optionStatement())
         })
         tokens.skip(';')
       } else tokens.expect(';')
@@ -242,7 +242,7 @@ class Parser {
   }
 
   /** Parses an option statement after the `option` keyword. */
-  #statement(): ProtoOption {
+  #optionStatement(): ProtoOption {
     const option = this.#option()
     this.#tokens.expect(';')
     return option
@@ -278,7 +278,7 @@ class Parser {
     if (tokens.skip('[')) {
       const items: OptionValue[] = []
       while (!tokens.skip(']')) {
-        items.push(this.#nested(() => this.#value()))
+        items.push(this.#withDepthLimit(() => this.#value()))
         if (tokens.next.text !== ']') tokens.expect(',')
       }
       return { kind: 'list', items }
@@ -288,7 +288,7 @@ class Parser {
     return { kind: 'word', word: `${sign}${tokens.take().text}` }
   }
 
-  /** The text format: `{ doc: "x", tags: ["a"] inner { } }`. */
+  /** Parses a message literal in the Protobuf text format: `{ doc: "x", tags: ["a"] inner { } }`. */
   #messageValue(): OptionValue {
     const tokens = this.#tokens
     const end = tokens.take().text === '<' ? '>' : '}'
@@ -302,7 +302,7 @@ class Parser {
         tokens.expect(']')
       } else name = tokens.name('the name of a field')
       tokens.skip(':')
-      entries.push([name, this.#nested(() => this.#value())])
+      entries.push([name, this.#withDepthLimit(() => this.#value())])
       if (!tokens.skip(',')) tokens.skip(';')
     }
     return { kind: 'message', entries }
@@ -310,14 +310,14 @@ class Parser {
 
   #block(statement: () => void): void {
     this.#tokens.expect('{')
-    this.#nested(() => {
+    this.#withDepthLimit(() => {
       while (!this.#tokens.skip('}')) {
         if (!this.#tokens.skip(';')) statement()
       }
     })
   }
 
-  #nested<T>(run: () => T): T {
+  #withDepthLimit<T>(run: () => T): T {
     if (++this.#depth > DEPTH_MAX) this.#tokens.fail(`nested more than ${DEPTH_MAX} levels deep`)
     const result = run()
     this.#depth--

@@ -6,13 +6,16 @@ import { type ProtoTypes, qualifiedName } from './types.ts'
 
 const VARINT = 0
 const FIXED_64 = 1
-const BYTES = 2
+const LENGTH_DELIMITED = 2
 const GROUP = 3
 const GROUP_END = 4
 const FIXED_32 = 5
 
 /** A cache of fields by number, because wide messages are read many times. */
-const FIELDS = new WeakMap<ProtoMessage, { all: ReadonlyMap<number, ProtoField>; required: readonly ProtoField[] }>()
+const FIELD_CACHE = new WeakMap<
+  ProtoMessage,
+  { all: ReadonlyMap<number, ProtoField>; required: readonly ProtoField[] }
+>()
 
 interface Scope {
   readonly types: ProtoTypes
@@ -59,14 +62,14 @@ export function readIndexes(types: ProtoTypes, reader: PayloadReader): IndexedMe
   return { types, message: message as ProtoMessage, fullName, isAmbiguous }
 }
 
-function fieldsOf(message: ProtoMessage): NonNullable<ReturnType<typeof FIELDS.get>> {
-  let known = FIELDS.get(message)
-  if (known === undefined) {
+function fieldsOf(message: ProtoMessage): NonNullable<ReturnType<typeof FIELD_CACHE.get>> {
+  let cachedFields = FIELD_CACHE.get(message)
+  if (cachedFields === undefined) {
     const all = new Map(allFields(message).map(({ field }) => [field.number, field]))
-    known = { all, required: message.fields.filter(({ label }) => label === 'required') }
-    FIELDS.set(message, known)
+    cachedFields = { all, required: message.fields.filter(({ label }) => label === 'required') }
+    FIELD_CACHE.set(message, cachedFields)
   }
-  return known
+  return cachedFields
 }
 
 /** `end`: the number of bytes after the message; `group`: the field number that ends a group, or 0. */
@@ -76,7 +79,7 @@ function readMessage(
   { end, group }: { readonly end: number; readonly group: number }
 ): void {
   const { all: fields, required } = fieldsOf(scope.message)
-  const seen = new Set<number>()
+  const seenNumbers = new Set<number>()
   while (reader.remaining > end) {
     const tag = reader.varint()
     const number = Number(tag >> 3n)
@@ -86,7 +89,7 @@ function readMessage(
       if (number !== group) reader.fail(`end tag of group ${number} without a start tag`)
       return
     }
-    seen.add(number)
+    seenNumbers.add(number)
     const field = fields.get(number)
     reader.within(field?.name ?? number, () => {
       if (field === undefined) skipValue(reader, wireType, number)
@@ -96,7 +99,7 @@ function readMessage(
   if (group !== 0) reader.fail('unexpected end of data in a group')
   if (reader.remaining < end) reader.fail('a field is longer than its message')
   for (const { name, number } of required) {
-    if (!seen.has(number)) reader.fail(`${name} is required and missing`)
+    if (!seenNumbers.has(number)) reader.fail(`${name} is required and missing`)
   }
 }
 
@@ -110,29 +113,32 @@ function readField(
     if (wireType !== GROUP) reader.fail(`invalid wire type ${wireType} for a group`)
     return readMessage(group, reader, { end: 0, group: field.number })
   }
-  const found = field.map === null ? scope.types.find(field.type, scope.fullName) : undefined
+  const fieldType = field.map === null ? scope.types.find(field.type, scope.fullName) : undefined
   // The type is from an import that is not registered.
-  if (field.map === null && found === undefined && !SCALARS.includes(field.type))
+  if (field.map === null && fieldType === undefined && !SCALARS.includes(field.type))
     return skipValue(reader, wireType, field.number)
   // Editions write a message like a group with `features.message_encoding = DELIMITED`.
-  if (found?.kind === 'message' && wireType === GROUP && /^\d/.test(scope.types.file.syntax ?? '')) {
-    return readMessage({ ...scope, message: found.message, fullName: found.fullName }, reader, {
+  if (fieldType?.kind === 'message' && wireType === GROUP && /^\d/.test(scope.types.file.syntax ?? '')) {
+    return readMessage({ ...scope, message: fieldType.message, fullName: fieldType.fullName }, reader, {
       end: 0,
       group: field.number
     })
   }
-  const isMessage = field.map !== null || found?.kind === 'message'
-  const expected = isMessage ? BYTES : wireTypeOf(field.type)
-  const isPacked = wireType === BYTES && expected !== BYTES && field.label === 'repeated'
-  if (wireType !== expected && !isPacked) reader.fail(`invalid wire type ${wireType} for ${field.type}`)
-  if (wireType !== BYTES) return skipValue(reader, wireType, field.number)
+  const isMessage = field.map !== null || fieldType?.kind === 'message'
+  const expectedWireType = isMessage ? LENGTH_DELIMITED : wireTypeOf(field.type)
+  const isPacked = wireType === LENGTH_DELIMITED && expectedWireType !== LENGTH_DELIMITED && field.label === 'repeated'
+  if (wireType !== expectedWireType && !isPacked) reader.fail(`invalid wire type ${wireType} for ${field.type}`)
+  if (wireType !== LENGTH_DELIMITED) return skipValue(reader, wireType, field.number)
   const length = Number(reader.varint())
   if (length > reader.remaining)
     reader.fail(`unexpected end of data: ${length} bytes expected, ${reader.remaining} left`)
   const end = reader.remaining - length
-  if (isPacked) while (reader.remaining > end) skipValue(reader, expected, field.number)
-  else if (found?.kind === 'message') {
-    readMessage({ types: scope.types, message: found.message, fullName: found.fullName }, reader, { end, group: 0 })
+  if (isPacked) while (reader.remaining > end) skipValue(reader, expectedWireType, field.number)
+  else if (fieldType?.kind === 'message') {
+    readMessage({ types: scope.types, message: fieldType.message, fullName: fieldType.fullName }, reader, {
+      end,
+      group: 0
+    })
   } else if (field.type === 'string') reader.text(length)
   else reader.skip(length)
   if (reader.remaining !== end) reader.fail('a value is longer than its field')
@@ -144,7 +150,7 @@ function skipValue(reader: PayloadReader, wireType: number, number: number): voi
       return void reader.varint()
     case FIXED_64:
       return reader.skip(8)
-    case BYTES:
+    case LENGTH_DELIMITED:
       return reader.skip(Number(reader.varint()))
     case FIXED_32:
       return reader.skip(4)

@@ -23,7 +23,7 @@ export function printProto(file: ProtoFile): string {
   ]
   const sections = [
     imports.map(({ path, kind }) => `import ${kind === '' ? '' : `${kind} `}"${path}";\n`),
-    file.options.map(statement),
+    file.options.map(optionStatement),
     [...file.messages.map(messageText), ...file.enums.map(enumText)],
     file.extends.map(extendText),
     file.services.map(serviceText)
@@ -36,12 +36,12 @@ function messageText(message: ProtoMessage): string {
   const groups = message.fields.filter(({ group }) => group !== null)
   const sections = [
     message.reserved.map(reservedText),
-    message.options.map(statement),
+    message.options.map(optionStatement),
     message.fields.filter(({ group }) => group === null).map(fieldText),
     message.oneOfs.map(oneOfText),
     groups.map(fieldText),
     message.extensions.map(
-      ({ ranges, options }) => `extensions ${ranges.map(rangeText).join(', ')}${inline(options)};\n`
+      ({ ranges, options }) => `extensions ${ranges.map(rangeText).join(', ')}${optionsSuffix(options)};\n`
     ),
     message.extends.map(extendText),
     [...message.messages.map(messageText), ...message.enums.map(enumText)]
@@ -51,21 +51,21 @@ function messageText(message: ProtoMessage): string {
 
 /** Non-empty sections are separated by blank lines. */
 function block(head: string, sections: readonly (readonly string[])[]): string {
-  const written = sections.filter(section => section.length > 0).map(section => `\n${indented(section.join(''))}`)
-  return `${head} {${written.join('')}}\n`
+  const sectionTexts = sections.filter(section => section.length > 0).map(section => `\n${indent(section.join(''))}`)
+  return `${head} {${sectionTexts.join('')}}\n`
 }
 
-function indented(text: string): string {
+function indent(text: string): string {
   return text.replace(/^.*\n/gm, line => `  ${line}`)
 }
 
 function enumText({ name, reserved, options, values }: ProtoEnum): string {
-  const written = values.map(value => `${value.name} = ${value.number}${inline(value.options)};\n`)
-  return block(`enum ${name}`, [[...reserved.map(reservedText), ...options.map(statement), ...written]])
+  const valueLines = values.map(value => `${value.name} = ${value.number}${optionsSuffix(value.options)};\n`)
+  return block(`enum ${name}`, [[...reserved.map(reservedText), ...options.map(optionStatement), ...valueLines]])
 }
 
 function oneOfText({ name, options, fields }: ProtoOneOf): string {
-  return block(`oneof ${name}`, [options.map(statement), fields.map(fieldText)])
+  return block(`oneof ${name}`, [options.map(optionStatement), fields.map(fieldText)])
 }
 
 function extendText({ extendee, fields }: ProtoExtend): string {
@@ -73,19 +73,19 @@ function extendText({ extendee, fields }: ProtoExtend): string {
 }
 
 function serviceText({ name, options, methods }: ProtoService): string {
-  const written = methods.map(method => {
-    const inner = indented(method.options.map(statement).join(''))
-    return `rpc ${method.name} (${method.input}) returns (${method.output})${inner === '' ? '' : ` {\n${inner}}`};\n`
+  const methodLines = methods.map(method => {
+    const body = indent(method.options.map(optionStatement).join(''))
+    return `rpc ${method.name} (${method.input}) returns (${method.output})${body === '' ? '' : ` {\n${body}}`};\n`
   })
-  return block(`service ${name}`, [options.map(statement), written])
+  return block(`service ${name}`, [options.map(optionStatement), methodLines])
 }
 
 function fieldText({ name, number, label, type, group, entry, options }: ProtoField): string {
-  if (entry !== undefined) return `repeated ${entry} ${name} = ${number}${inline(options)};\n`
+  if (entry !== undefined) return `repeated ${entry} ${name} = ${number}${optionsSuffix(options)};\n`
   const prefix = label === '' ? '' : `${label} `
   if (group !== null)
-    return `${prefix}group ${messageText(group).replace(/^message (\w+)/, `$1 = ${number}${inline(options)}`)}`
-  return `${prefix}${type} ${name} = ${number}${inline(options)};\n`
+    return `${prefix}group ${messageText(group).replace(/^message (\w+)/, `$1 = ${number}${optionsSuffix(options)}`)}`
+  return `${prefix}${type} ${name} = ${number}${optionsSuffix(options)};\n`
 }
 
 function reservedText({ values }: ProtoReserved): string {
@@ -97,14 +97,14 @@ function rangeText([first, last]: NumberRange): string {
   return `${first} to ${last === FIELD_NUMBER_MAX ? 'max' : last}`
 }
 
-function statement(option: ProtoOption): string {
+function optionStatement(option: ProtoOption): string {
   return `option ${optionText(option)};\n`
 }
 
-function inline(options: readonly ProtoOption[]): string {
-  const written = options.map(optionText)
-  if (written.length === 0) return ''
-  return written.length === 1 ? ` [${written[0] ?? ''}]` : ` [\n${lines(written)}]`
+function optionsSuffix(options: readonly ProtoOption[]): string {
+  const optionTexts = options.map(optionText)
+  if (optionTexts.length === 0) return ''
+  return optionTexts.length === 1 ? ` [${optionTexts[0] ?? ''}]` : ` [\n${lines(optionTexts)}]`
 }
 
 function optionText({ name, value }: ProtoOption): string {
@@ -114,18 +114,18 @@ function optionText({ name, value }: ProtoOption): string {
 function valueText(value: OptionValue): string {
   switch (value.kind) {
     case 'text':
-      return `"${escaped(value.text)}"`
+      return `"${escapeString(value.text)}"`
     case 'word':
       return value.word
     case 'message':
-      return `{\n${lines(value.entries.map(([name, inner]) => `${name}: ${valueText(inner)}`))}}`
+      return `{\n${lines(value.entries.map(([name, fieldValue]) => `${name}: ${valueText(fieldValue)}`))}}`
     case 'list':
       return `[\n${lines(value.items.map(valueText))}]`
   }
 }
 
 function lines(items: readonly string[]): string {
-  return items.length === 0 ? '' : indented(`${items.join(',\n')}\n`)
+  return items.length === 0 ? '' : indent(`${items.join(',\n')}\n`)
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -141,6 +141,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"'
 }
 
-function escaped(text: string): string {
+function escapeString(text: string): string {
   return Array.from(text, char => ESCAPES[char] ?? char).join('')
 }

@@ -14,7 +14,7 @@ export interface Rule<Subject> {
 export interface UnpairedField {
   readonly side: keyof Pair<unknown>
   readonly field: Field
-  /** The field is in a oneof of which the reader still has the name or a member. */
+  /** Whether the reader still has this field's oneof, matched by name or by any member field. */
   readonly isOneOfRetained: boolean
 }
 
@@ -116,7 +116,7 @@ function areBoth(shape: ReturnType<typeof shapeOf>, { reader, writer }: Pair<Val
   return shapeOf(reader) === shape && shapeOf(writer) === shape
 }
 
-/** The package is not compared. A type without a definition has only its spelling. */
+/** Compares type names without their package. Unresolved types are compared as written. */
 function haveSameName({ reader, writer }: Pair<Value>): boolean {
   if (reader.definition === undefined || writer.definition === undefined) return reader.type === writer.type
   return localName(reader.definition) === localName(writer.definition)

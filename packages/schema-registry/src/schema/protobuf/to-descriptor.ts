@@ -82,13 +82,13 @@ class Writer {
     }))
     const indexes = new Map(message.oneOfs.map((oneOf, index) => [oneOf.name, index]))
     const entries: Message[] = []
-    const field = allFields(message).map(({ field: own, oneOf }): Field => {
-      const written = this.#field(own, name)
-      if (own.map !== null && own.entry === undefined) entries.push(this.#entry(own, own.map, name))
-      if (oneOf !== null) return { ...written, oneofIndex: indexes.get(oneOf) ?? 0 }
-      if (own.label !== 'optional' || this.#file.syntax !== 'proto3' || isMapEntry(message)) return written
-      // An optional field of proto3 is a oneof of its own.
-      return { ...written, proto3Optional: true, oneofIndex: oneofDecl.push({ name: `_${own.name}` }) - 1 }
+    const field = allFields(message).map(({ field: source, oneOf }): Field => {
+      const descriptor = this.#field(source, name)
+      if (source.map !== null && source.entry === undefined) entries.push(this.#entry(source, source.map, name))
+      if (oneOf !== null) return { ...descriptor, oneofIndex: indexes.get(oneOf) ?? 0 }
+      if (source.label !== 'optional' || this.#file.syntax !== 'proto3' || isMapEntry(message)) return descriptor
+      // A descriptor represents a proto3 `optional` field as a synthetic oneof.
+      return { ...descriptor, proto3Optional: true, oneofIndex: oneofDecl.push({ name: `_${source.name}` }) - 1 }
     })
     const { ranges, names } = sortedReserved(message.reserved)
     const groups = message.extends.flatMap(({ fields }) => fields.flatMap(({ group }) => group ?? []))
@@ -96,13 +96,13 @@ class Writer {
       name: message.name,
       field,
       oneofDecl,
-      nestedType: [...[...innerMessages(message), ...groups].map(inner => this.#message(inner, name)), ...entries],
+      nestedType: [...[...innerMessages(message), ...groups].map(child => this.#message(child, name)), ...entries],
       enumType: message.enums.map(item => this.#enum(item, name)),
       extension: this.#extensions(message.extends, name),
       reservedName: names,
       reservedRange: ranges.map(([start, last]) => ({ start, end: last + 1 })),
-      extensionRange: message.extensions.flatMap(({ ranges: own, options }) =>
-        own.map(([start, last]) => ({
+      extensionRange: message.extensions.flatMap(({ ranges: source, options }) =>
+        source.map(([start, last]) => ({
           start,
           end: last + 1,
           ...this.#options(wkt.ExtensionRangeOptionsSchema, options, name)
@@ -124,35 +124,37 @@ class Writer {
 
   #field(field: ProtoField, scope: string): Field {
     const { name, number, label, type, map, group, options } = field
-    const [fallback, jsonName] = ['default', 'json_name'].map(key => options.find(option => option.name === key)?.value)
-    const others = options.filter(option => option.name !== 'default' && option.name !== 'json_name')
-    const common: Field = {
+    const [defaultOption, jsonName] = ['default', 'json_name'].map(
+      key => options.find(option => option.name === key)?.value
+    )
+    const otherOptions = options.filter(option => option.name !== 'default' && option.name !== 'json_name')
+    const baseField: Field = {
       name,
       number,
       label:
         map !== null || label === 'repeated' ? Label.REPEATED : label === 'required' ? Label.REQUIRED : Label.OPTIONAL,
-      ...(fallback !== undefined && { defaultValue: defaultText(type, wordOf(fallback)) }),
+      ...(defaultOption !== undefined && { defaultValue: defaultText(type, wordOf(defaultOption)) }),
       ...(jsonName !== undefined && { jsonName: wordOf(jsonName) }),
-      ...this.#options(wkt.FieldOptionsSchema, others, qualifiedName(scope, name))
+      ...this.#options(wkt.FieldOptionsSchema, otherOptions, qualifiedName(scope, name))
     }
-    if (SCALARS.includes(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] }
+    if (SCALARS.includes(type)) return { ...baseField, type: Type[type.toUpperCase() as keyof typeof Type] }
     if (map !== null) {
       const typeName =
         field.entry === undefined
           ? `.${qualifiedName(scope, entryNameOf(field))}`
           : this.#types.qualify(field.entry, scope)
-      return { ...common, type: Type.MESSAGE, typeName }
+      return { ...baseField, type: Type.MESSAGE, typeName }
     }
     const isEnum = this.#types.find(type, scope)?.kind === 'enum'
     return {
-      ...common,
+      ...baseField,
       type: group !== null ? Type.GROUP : isEnum ? Type.ENUM : Type.MESSAGE,
       typeName: this.#types.qualify(type, scope)
     }
   }
 
   #extensions(blocks: readonly ProtoExtend[], scope: string): Field[] {
-    const all = blocks.flatMap(({ extendee, fields }) =>
+    const extensions = blocks.flatMap(({ extendee, fields }) =>
       fields.map(field => ({
         ...this.#field(field, scope),
         ...(field.label === 'optional' && this.#file.syntax === 'proto3' && { proto3Optional: true }),
@@ -160,7 +162,7 @@ class Writer {
         number: field.number
       }))
     )
-    return all.sort((left, right) => left.number - right.number)
+    return extensions.sort((left, right) => left.number - right.number)
   }
 
   #enum(
@@ -204,10 +206,10 @@ function sortedReserved(reserved: readonly ProtoReserved[]): { ranges: NumberRan
 }
 
 /** Formats a default value as descriptor.proto requires: numbers in decimal, and bytes with C escapes. */
-function defaultText(type: string, written: string): string {
+function defaultText(type: string, literal: string): string {
   if (type === 'bytes')
-    return written.replace(/[^ -~]|["'\\]/g, char => `\\${(char.charCodeAt(0) & 0xff).toString(8).padStart(3, '0')}`)
+    return literal.replace(/[^ -~]|["'\\]/g, char => `\\${(char.charCodeAt(0) & 0xff).toString(8).padStart(3, '0')}`)
   if (type === 'float' || type === 'double')
-    return Number.isFinite(floatOf(written)) ? String(floatOf(written)) : written
-  return /(32|64)$/.test(type) ? String(integerOf(written) ?? written) : written
+    return Number.isFinite(floatOf(literal)) ? String(floatOf(literal)) : literal
+  return /(32|64)$/.test(type) ? String(integerOf(literal) ?? literal) : literal
 }

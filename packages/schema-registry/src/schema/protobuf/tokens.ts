@@ -26,7 +26,7 @@ const NAME_CHARS_MAX = 1_024
 
 export class Tokens {
   readonly #text: string
-  #at = 0
+  #position = 0
   #line = 1
   #next: Token
 
@@ -56,41 +56,41 @@ export class Tokens {
     if (!this.skip(text)) this.fail(`expected '${text}'`)
   }
 
-  name(what: string): string {
-    if (this.#next.kind !== 'name') this.fail(`expected ${what}`)
+  name(description: string): string {
+    if (this.#next.kind !== 'name') this.fail(`expected ${description}`)
     return this.take().text
   }
 
   /** Adjacent string literals are concatenated. */
-  string(what: string): string {
-    if (this.#next.kind !== 'text') this.fail(`expected ${what} in quotation marks`)
+  string(description: string): string {
+    if (this.#next.kind !== 'text') this.fail(`expected ${description} in quotation marks`)
     let text = ''
     while (this.#next.kind === 'text') text += this.take().text
     return text
   }
 
-  integer(what: string): number {
+  integer(description: string): number {
     const sign = this.skip('-') ? -1 : 1
     const value = this.#next.kind === 'number' ? integerOf(this.#next.text) : Number.NaN
-    if (!Number.isSafeInteger(value)) this.fail(`expected ${what}`)
+    if (!Number.isSafeInteger(value)) this.fail(`expected ${description}`)
     this.take()
     return sign * value
   }
 
   fail(message: string): never {
-    const found = this.#next.kind === 'end' ? 'the end' : `'${this.#next.text}'`
-    throw new SchemaInvalid(`line ${this.#next.line}: ${message}, found ${found}`)
+    const actualToken = this.#next.kind === 'end' ? 'the end' : `'${this.#next.text}'`
+    throw new SchemaInvalid(`line ${this.#next.line}: ${message}, found ${actualToken}`)
   }
 
   #read(): Token {
-    while (this.#at < this.#text.length) {
-      TOKEN.lastIndex = this.#at
+    while (this.#position < this.#text.length) {
+      TOKEN.lastIndex = this.#position
       const match = TOKEN.exec(this.#text)
       const line = this.#line
       if (match === null) throw new SchemaInvalid(`line ${line}: invalid token in the .proto file`)
-      const [all, name, number, text, symbol] = match
-      this.#at += all.length
-      for (const char of all) if (char === '\n') this.#line++
+      const [matchedText, name, number, text, symbol] = match
+      this.#position += matchedText.length
+      for (const char of matchedText) if (char === '\n') this.#line++
       if (name !== undefined && name.length > NAME_CHARS_MAX) {
         throw new SchemaInvalid(`line ${line}: a name has more than ${NAME_CHARS_MAX} characters`)
       }

@@ -30,12 +30,12 @@ export class ProtoTypes {
   readonly files: SchemaFiles
   readonly #types = new Map<string, ProtoType>()
   readonly #extensions: (ProtoExtension & { readonly extendee: string })[] = []
-  #byExtendee: ReadonlyMap<string | undefined, readonly ProtoExtension[]> | null = null
+  #extensionsByExtendee: ReadonlyMap<string | undefined, readonly ProtoExtension[]> | null = null
 
   constructor(file: ProtoFile, references: ProtoReferences) {
     this.file = file
     this.files = new SchemaFiles(file, references)
-    for (const { file: imported, text } of this.files.imported.values()) this.#addFile(imported, text)
+    for (const { file: importedFile, text } of this.files.imported.values()) this.#addFile(importedFile, text)
     this.#addFile(file, '')
   }
 
@@ -43,18 +43,18 @@ export class ProtoTypes {
   find(name: string, scope: string): ProtoType | undefined {
     if (SCALARS.includes(name)) return undefined
     if (name.startsWith('.')) return this.#types.get(name.slice(1))
-    const outer = scope === '' ? [] : scope.split('.')
-    for (; outer.length > 0; outer.pop()) {
-      const found = this.#types.get(`${outer.join('.')}.${name}`)
-      if (found !== undefined) return found
+    const scopeParts = scope === '' ? [] : scope.split('.')
+    for (; scopeParts.length > 0; scopeParts.pop()) {
+      const type = this.#types.get(`${scopeParts.join('.')}.${name}`)
+      if (type !== undefined) return type
     }
     return this.#types.get(name)
   }
 
   /** The full name with a leading dot. Scalars and unknown names are returned unchanged. */
   qualify(name: string, scope: string): string {
-    const found = this.find(name, scope)
-    return found === undefined ? name : `.${found.fullName}`
+    const type = this.find(name, scope)
+    return type === undefined ? name : `.${type.fullName}`
   }
 
   get(fullName: string): ProtoType | undefined {
@@ -63,8 +63,11 @@ export class ProtoTypes {
 
   /** The extensions of a message that the file and its imports declare. */
   extensionsOf(fullName: string): readonly ProtoExtension[] {
-    this.#byExtendee ??= Map.groupBy(this.#extensions, ({ extendee, scope }) => this.find(extendee, scope)?.fullName)
-    return this.#byExtendee.get(fullName) ?? []
+    this.#extensionsByExtendee ??= Map.groupBy(
+      this.#extensions,
+      ({ extendee, scope }) => this.find(extendee, scope)?.fullName
+    )
+    return this.#extensionsByExtendee.get(fullName) ?? []
   }
 
   #addExtends(blocks: readonly ProtoExtend[], scope: string): void {
@@ -73,20 +76,20 @@ export class ProtoTypes {
   }
 
   #addFile(file: ProtoFile, origin: string): void {
-    const own = { package: file.package, origin }
+    const fileInfo = { package: file.package, origin }
     this.#addExtends(file.extends, file.package)
-    for (const message of file.messages) this.#addMessage(message, file.package, own)
+    for (const message of file.messages) this.#addMessage(message, file.package, fileInfo)
     for (const item of file.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: qualifiedName(file.package, item.name) })
+      this.#add({ ...fileInfo, kind: 'enum', enum: item, fullName: qualifiedName(file.package, item.name) })
   }
 
-  #addMessage(message: ProtoMessage, scope: string, own: Pick<ProtoType, 'package' | 'origin'>): void {
+  #addMessage(message: ProtoMessage, scope: string, fileInfo: Pick<ProtoType, 'package' | 'origin'>): void {
     const fullName = qualifiedName(scope, message.name)
-    this.#add({ ...own, kind: 'message', message, fullName })
+    this.#add({ ...fileInfo, kind: 'message', message, fullName })
     this.#addExtends(message.extends, fullName)
-    for (const inner of innerMessages(message)) this.#addMessage(inner, fullName, own)
+    for (const nestedMessage of innerMessages(message)) this.#addMessage(nestedMessage, fullName, fileInfo)
     for (const item of message.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: qualifiedName(fullName, item.name) })
+      this.#add({ ...fileInfo, kind: 'enum', enum: item, fullName: qualifiedName(fullName, item.name) })
   }
 
   #add(type: ProtoType): void {
@@ -114,23 +117,23 @@ class SchemaFiles {
   readonly opaque = new Set<string>()
 
   constructor(file: ProtoFile, references: ProtoReferences) {
-    this.#follow(file, references)
+    this.#addImports(file, references)
   }
 
-  #follow({ imports }: ProtoFile, references: ProtoReferences): void {
+  #addImports({ imports }: ProtoFile, references: ProtoReferences): void {
     for (const { path, kind } of imports) {
       if (this.imported.has(path) || this.opaque.has(path)) continue
-      const known = references.get(path) ?? wellKnown(path)
-      if (known !== undefined) {
-        this.imported.set(path, known)
-        this.#follow(known.file, references)
+      const reference = references.get(path) ?? wellKnownReference(path)
+      if (reference !== undefined) {
+        this.imported.set(path, reference)
+        this.#addImports(reference.file, references)
       } else if (isOpaqueFile(path) || kind === 'weak') this.opaque.add(path)
       else throw new SchemaInvalid(`import "${path}": register that file and list it in "references"`)
     }
   }
 }
 
-function wellKnown(path: string): ProtoReference | undefined {
+function wellKnownReference(path: string): ProtoReference | undefined {
   const file = wellKnownFile(path)
   return file === undefined ? undefined : { file, text: path }
 }

@@ -30,7 +30,7 @@ const META_OPTIONS = Object.entries({
   EnumValue: 'enum_value'
 }).map(([owner, name]) => `extend google.protobuf.${owner}Options { Meta ${name}_meta = 1088; }`)
 
-const TEXTS: ReadonlyMap<string, string> = new Map([
+const PROTO_SOURCES: ReadonlyMap<string, string> = new Map([
   ...Object.entries(GOOGLE_TYPES).map(
     ([name, body]) => [`google/type/${name}.proto`, `package google.type; ${body}`] as const
   ),
@@ -46,18 +46,18 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
   ]
 ])
 
-const parsed = new Map<string, ProtoFile>()
+const fileCache = new Map<string, ProtoFile>()
 
 /** Undefined if the file is not built in. */
 export function wellKnownFile(path: string): ProtoFile | undefined {
-  const [descriptor, text] = [DESCRIPTORS.get(path), TEXTS.get(path)]
-  if (!parsed.has(path) && descriptor !== undefined)
-    parsed.set(
+  const [descriptor, text] = [DESCRIPTORS.get(path), PROTO_SOURCES.get(path)]
+  if (!fileCache.has(path) && descriptor !== undefined)
+    fileCache.set(
       path,
       fromDescriptor(descriptor.proto, () => [])
     )
-  if (!parsed.has(path) && text !== undefined) parsed.set(path, parseProto(`syntax = "proto3"; ${text}`))
-  return parsed.get(path)
+  if (!fileCache.has(path) && text !== undefined) fileCache.set(path, parseProto(`syntax = "proto3"; ${text}`))
+  return fileCache.get(path)
 }
 
 /** True for a file that may be imported without being built in or referenced. Its types stay unresolved. */

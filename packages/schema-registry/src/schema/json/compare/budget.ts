@@ -4,16 +4,16 @@ import type { JsonNode } from '../node.ts'
 import { compilePattern } from '../pattern.ts'
 import { matchCostOf } from './pattern-cost.ts'
 
-/** Limits the distinct pairs. A repeated pair costs only steps. */
+/** The maximum number of distinct reader/writer subschema pairs. A repeated pair counts only towards STEPS_MAX. */
 const PAIRS_MAX = 200_000
-/** Limits the work within pairs. A step takes about as long as one lookup in a Map. */
+/** The maximum work of one comparison, in steps. A step takes about as long as one Map lookup. */
 const STEPS_MAX = 10_000_000
 /** The cost of compiling a pattern, per source character and per RE2 instruction. */
 const COMPILE_STEPS = 40
 /** The cost of starting a match and caching its result. */
 const MATCH_STEPS = 20
 
-/** Every method throws SchemaInvalid past a limit. */
+/** Tracks the work of one schema comparison. Its methods throw SchemaInvalid when a limit is exceeded. */
 export class Budget {
   /** The values of each `enum` or `const` as comparable texts. */
   readonly valueTexts = new Map<JsonNode, ReadonlySet<string>>()

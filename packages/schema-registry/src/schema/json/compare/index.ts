@@ -10,7 +10,7 @@ import { finding, type Rule, Solver } from './solver.ts'
 import { assertions, values } from './validation.ts'
 
 /** The error codes that each policy ignores. */
-const IGNORED: Record<CompatibilityPolicy, ReadonlySet<string>> = {
+const IGNORED_CODES: Record<CompatibilityPolicy, ReadonlySet<string>> = {
   STRICT: new Set(),
   LENIENT: new Set([
     'ADDITIONAL_PROPERTIES_NARROWED',
@@ -27,7 +27,9 @@ const IGNORED: Record<CompatibilityPolicy, ReadonlySet<string>> = {
 
 /** Why the reader cannot read the writer's data; empty if it can. Throws SchemaInvalid. */
 export function compareSchemas(root: Pair<JsonNode>, policy: CompatibilityPolicy): Finding[] {
-  return new Solver(ruleOf, IGNORED[policy]).solve(root).map(each => ({ ...each, path: `#${each.path || '/'}` }))
+  return new Solver(ruleOf, IGNORED_CODES[policy])
+    .solve(root)
+    .map(problem => ({ ...problem, path: `#${problem.path || '/'}` }))
 }
 
 function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
@@ -64,7 +66,7 @@ function isBytes(node: JsonNode): boolean {
   return 'keywords' in node && node.keywords['connect.type'] === 'bytes'
 }
 
-/** The name for messages. The rules treat `integer` as a restricted `number`. */
+/** The type name shown in error messages. The rules treat `integer` as a restricted `number`. */
 function labelOf(node: JsonNode): string {
   return node.kind === 'number' && node.isInteger ? 'integer' : nameOf(node)
 }

@@ -28,12 +28,12 @@ export function* combinations({ reader, writer }: Pair<Combined>, budget: Budget
     yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.how}`, `has ${writer.how}`)
     return
   }
-  const [read, written] = [reader.parts.length, writer.parts.length]
-  if (reader.how === 'allOf' && read > written)
-    yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${read} conditions`, `has only ${written}`)
-  if (writer.how !== 'allOf' && read < written)
-    yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${written}`)
-  if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(read, written)) {
+  const [readerCount, writerCount] = [reader.parts.length, writer.parts.length]
+  if (reader.how === 'allOf' && readerCount > writerCount)
+    yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
+  if (writer.how !== 'allOf' && readerCount < writerCount)
+    yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${writerCount}`)
+  if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(readerCount, writerCount)) {
     const inWriter = 'has subschemas that cannot be paired with compatible ones in it'
     yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.how}`, inWriter)
   }
@@ -45,7 +45,7 @@ function canReplace(reader: Combined, writer: Combined): boolean {
   return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
 }
 
-/** A writer part that needs a reader part. */
+/** A node of the augmenting-path search: a writer subschema to match with a reader subschema. */
 interface Search {
   readonly writer: JsonNode
   /** The index of the reader part that this writer part would release, and the search that would take it. */
@@ -69,7 +69,8 @@ function* matchingSize({ reader, writer }: Pair<Combined>, budget: Budget): Rule
   budget.spend(3 * (reader.parts.length + writer.parts.length))
   const readers = reader.parts.map(part => part())
   const matching: Matching = { readers, free: new Map(readers.entries()), owners: new Map() }
-  for (const part of writer.parts.map(each => each())) if (matching.free.size > 0) yield* assign(part, matching, budget)
+  for (const part of writer.parts.map(loadPart => loadPart()))
+    if (matching.free.size > 0) yield* assign(part, matching, budget)
   return matching.owners.size
 }
 

@@ -17,7 +17,7 @@ interface Member {
   readonly path: string
 }
 
-/** Loads the schema of each tuple position, so that an invalid one is rejected even if the pair stops early. */
+/** Loads the schema of each tuple position, so that an invalid one is rejected even if the comparison stops early. */
 export function loadItems({ reader, writer }: Pair<JsonArrayNode>, budget: Budget): void {
   budget.spend(reader.first.length + writer.first.length)
   for (const item of [...reader.first, ...writer.first]) item()
@@ -32,50 +32,57 @@ export function* arrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
     if (writer.all === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
     else yield { reader: reader.all(), writer: writer.all(), path: '/items' }
   }
-  yield* undeclared(pair, 'Items')
+  yield* checkUndeclared(pair, 'Items')
   for (let index = 0; index < Math.max(reader.first.length, writer.first.length); index++) {
     budget.spend(MEMBER_STEPS)
     const item: Member = { code: 'ITEM', label: `item ${index}`, path: `/items/${index}` }
-    const [read, written] = [reader.first[index], writer.first[index]]
-    if (read && written) yield { reader: read(), writer: written(), path: item.path }
-    else if (written) yield* removed(item, written(), contentModel(reader))
-    else if (read) yield* added(item, read(), contentModel(writer), 'ITEM')
+    const [readerItem, writerItem] = [reader.first[index], writer.first[index]]
+    if (readerItem && writerItem) yield { reader: readerItem(), writer: writerItem(), path: item.path }
+    else if (writerItem) yield* checkRemoved(item, writerItem(), contentModel(reader))
+    else if (readerItem) yield* checkAdded(item, readerItem(), contentModel(writer), 'ITEM')
   }
 }
 
 export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   yield* dependencies(pair, budget)
-  yield* undeclared(pair, 'Properties')
+  yield* checkUndeclared(pair, 'Properties')
   for (const name of propertyNames(pair)) {
     const token = tokenOf(name, budget)
     const property: Member = { code: 'PROPERTY', label: `property '${quoted(name)}'`, path: `/properties/${token}` }
-    const [read, written] = [reader.properties.get(name), writer.properties.get(name)]
+    const [readerProperty, writerProperty] = [reader.properties.get(name), writer.properties.get(name)]
     const presence = presenceOf(reader, name)
-    const isNeeded = presence === 'REQUIRED_PROPERTY'
-    const requires = `requires ${property.label} without a default`
-    if (read && written) {
-      yield { reader: read(), writer: written(), path: property.path }
-      if (isNeeded && !writer.required.has(name))
-        yield finding('REQUIRED_ATTRIBUTE_ADDED', `/required/${token}`, requires)
-    } else if (written) yield* removed(property, written(), contentModelFor(reader, name, budget))
-    else if (read) {
+    const isRequired = presence === 'REQUIRED_PROPERTY'
+    const description = `requires ${property.label} without a default`
+    if (readerProperty && writerProperty) {
+      yield { reader: readerProperty(), writer: writerProperty(), path: property.path }
+      if (isRequired && !writer.required.has(name))
+        yield finding('REQUIRED_ATTRIBUTE_ADDED', `/required/${token}`, description)
+    } else if (writerProperty) yield* checkRemoved(property, writerProperty(), contentModelFor(reader, name, budget))
+    else if (readerProperty) {
       const model = contentModelFor(writer, name, budget)
-      yield* added(property, read(), model, presence)
-      if (isNeeded && model !== 'open')
-        yield finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', property.path, requires, 'does not declare it')
+      yield* checkAdded(property, readerProperty(), model, presence)
+      if (isRequired && model !== 'open')
+        yield finding(
+          'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL',
+          property.path,
+          description,
+          'does not declare it'
+        )
     }
   }
 }
 
-/** Yields names on demand, so that a pair that stops at its first finding does no work for the remaining names. */
+/**
+ * Yields names on demand, so that a comparison that stops at its first finding does no work for the remaining names.
+ */
 function* propertyNames({ reader, writer }: Pair<JsonObjectNode>): Generator<string> {
   yield* writer.properties.keys()
   for (const name of reader.properties.keys()) if (!writer.properties.has(name)) yield name
 }
 
 /** A member that only the writer declares must fit the reader's content model. */
-function* removed({ code, label, path }: Member, schema: JsonNode, model: Rest): Rule {
+function* checkRemoved({ code, label, path }: Member, schema: JsonNode, model: Rest): Rule {
   if (model === 'open') return
   if (model === 'closed') {
     if (schema.kind !== 'nothing')
@@ -87,7 +94,7 @@ function* removed({ code, label, path }: Member, schema: JsonNode, model: Rest):
 }
 
 /** A member that only the reader declares must accept the values that the writer's content model allows. */
-function* added({ code, label, path }: Member, schema: JsonNode, model: Rest, codeIfOpen: string): Rule {
+function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: Rest, codeIfOpen: string): Rule {
   if (model === 'closed') return
   if (model === 'open') {
     if (schema.kind !== 'anything')
@@ -99,33 +106,33 @@ function* added({ code, label, path }: Member, schema: JsonNode, model: Rest, co
 }
 
 /** Compares the `additional*` and `unevaluated*` keywords, each with the same keyword of the other schema. */
-function* undeclared({ reader, writer }: Pair<Container>, noun: 'Items' | 'Properties'): Rule {
+function* checkUndeclared({ reader, writer }: Pair<Container>, noun: 'Items' | 'Properties'): Rule {
   for (const field of ['additional', 'unevaluated'] as const) {
-    const [read, written] = [reader[field] ?? 'open', writer[field] ?? 'open']
-    if (read === 'open' || written === 'closed') continue
+    const [readerModel, writerModel] = [reader[field] ?? 'open', writer[field] ?? 'open']
+    if (readerModel === 'open' || writerModel === 'closed') continue
     const keyword = field + noun
     const path = `/${keyword}`
-    if (read === 'closed') yield finding(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
-    else if (written === 'open') yield finding(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
-    else yield { reader: read(), writer: written(), path }
+    if (readerModel === 'closed') yield finding(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
+    else if (writerModel === 'open') yield finding(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
+    else yield { reader: readerModel(), writer: writerModel(), path }
   }
 }
 
 function* dependencies({ reader, writer }: Pair<JsonObjectNode>, budget: Budget): Rule {
-  for (const [name, read] of reader.dependentNames) {
-    budget.spend(read.size)
+  for (const [name, readerDependency] of reader.dependentNames) {
+    budget.spend(readerDependency.size)
     const path = `/dependencies/${tokenOf(name, budget)}`
-    const written = writer.dependentNames.get(name)
-    const extra = [...read].filter(other => !written?.has(other))
-    if (written && extra.length === 0) continue
-    const change = read.size - extra.length === written?.size ? 'EXTENDED' : 'CHANGED'
-    const requires = `requires [${quoted(listText(extra, quoted))}] together with '${quoted(name)}'`
-    yield finding(`DEPENDENCY_ARRAY_${written ? change : 'ADDED'}`, path, requires)
+    const writerDependency = writer.dependentNames.get(name)
+    const addedNames = [...readerDependency].filter(other => !writerDependency?.has(other))
+    if (writerDependency && addedNames.length === 0) continue
+    const change = readerDependency.size - addedNames.length === writerDependency?.size ? 'EXTENDED' : 'CHANGED'
+    const description = `requires [${quoted(listText(addedNames, quoted))}] together with '${quoted(name)}'`
+    yield finding(`DEPENDENCY_ARRAY_${writerDependency ? change : 'ADDED'}`, path, description)
   }
-  for (const [name, read] of reader.dependentSchemas) {
+  for (const [name, readerDependency] of reader.dependentSchemas) {
     const path = `/dependencies/${tokenOf(name, budget)}`
-    const written = writer.dependentSchemas.get(name)
-    if (written) yield { reader: read(), writer: written(), path }
+    const writerDependency = writer.dependentSchemas.get(name)
+    if (writerDependency) yield { reader: readerDependency(), writer: writerDependency(), path }
     else yield finding('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${quoted(name)}'`)
   }
 }
@@ -136,8 +143,8 @@ function contentModel({ additional, unevaluated }: Container): Rest {
 
 /** The first pattern that matches `name` applies. An object with `patternProperties` never counts as open. */
 function contentModelFor(object: JsonObjectNode, name: string, budget: Budget): Rest {
-  const matching = object.patterns.find(({ source }) => budget.matches(source, name))
-  const model = matching?.schema ?? contentModel(object)
+  const matchingPattern = object.patterns.find(({ source }) => budget.matches(source, name))
+  const model = matchingPattern?.schema ?? contentModel(object)
   return model === 'open' && object.patterns.length > 0 ? 'closed' : model
 }
 
@@ -146,7 +153,7 @@ function presenceOf({ required, withDefault }: JsonObjectNode, name: string): st
   return withDefault.has(name) ? 'REQUIRED_PROPERTY_WITH_DEFAULT' : 'REQUIRED_PROPERTY'
 }
 
-/** Escapes a name for a JSON pointer, and charges the steps for its member. */
+/** Escapes a name for a JSON pointer, and charges the cost of comparing one member to the budget. */
 function tokenOf(name: string, budget: Budget): string {
   budget.spend(MEMBER_STEPS + name.length / 4)
   return /[~/]/.test(name) ? name.replaceAll('~', '~0').replaceAll('/', '~1') : name

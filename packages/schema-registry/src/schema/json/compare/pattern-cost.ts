@@ -18,21 +18,21 @@ const SETUP_STEPS = 1 / 16
  */
 export function matchCostOf(pattern: RE2JS): (length: number) => number {
   const { start, inst } = pattern.re2().prog as Program
-  const reached = new Set<number>()
+  const reachedIndexes = new Set<number>()
   const reachedByLength: number[] = []
-  let pending = [start]
-  while (pending.length > 0) {
-    const afterCharacter: number[] = []
-    for (const index of pending) {
+  let frontier = [start]
+  while (frontier.length > 0) {
+    const nextFrontier: number[] = []
+    for (const index of frontier) {
       const instruction = inst[index]
-      if (instruction === undefined || reached.has(index)) continue
-      reached.add(index)
-      if (instruction.runes.length > 0) afterCharacter.push(instruction.out)
-      else pending.push(instruction.out)
-      if (BRANCH_OPS.has(instruction.op)) pending.push(instruction.arg)
+      if (instruction === undefined || reachedIndexes.has(index)) continue
+      reachedIndexes.add(index)
+      if (instruction.runes.length > 0) nextFrontier.push(instruction.out)
+      else frontier.push(instruction.out)
+      if (BRANCH_OPS.has(instruction.op)) frontier.push(instruction.arg)
     }
-    reachedByLength.push(reached.size)
-    pending = afterCharacter
+    reachedByLength.push(reachedIndexes.size)
+    frontier = nextFrontier
   }
   return length => (length + 1) * ((reachedByLength[length] ?? inst.length) + SETUP_STEPS * inst.length)
 }

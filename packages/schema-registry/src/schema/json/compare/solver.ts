@@ -6,7 +6,7 @@ import type { JsonNode } from '../node.ts'
 import { Budget } from './budget.ts'
 
 const QUERY_STEPS = 2
-/** The cost of running the rule of a pair again. The pair limit bounds the first runs. */
+/** The cost of comparing a pair of subschemas again. First comparisons count towards the pair limit instead. */
 const RERUN_STEPS = 25
 
 /** Asks whether a pair is compatible. If `path` is set, the findings of the pair are reported below that path. */
@@ -39,8 +39,8 @@ interface Frame {
 export class Solver {
   readonly #ignoredCodes: ReadonlySet<string>
   readonly #ruleOf: RuleOf
-  readonly #byReader = new Map<JsonNode, Map<JsonNode, Outcome>>()
-  readonly #compatible: Outcome[] = []
+  readonly #outcomesByReader = new Map<JsonNode, Map<JsonNode, Outcome>>()
+  readonly #compatibleOutcomes: Outcome[] = []
   readonly #stack: Frame[] = []
   readonly #budget = new Budget()
 
@@ -50,45 +50,46 @@ export class Solver {
   }
 
   solve(root: Pair<JsonNode>): readonly Finding[] {
-    let latest = this.#start({ ...root, path: '' })
+    let lastFindings = this.#start({ ...root, path: '' })
     for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
       this.#budget.spend(1)
-      const next = roomOf(frame.outcome) === 0 ? frame.rule.return() : frame.rule.next(latest.length === 0)
-      if (next.done === true) latest = this.#finish(frame)
-      else if ('reader' in next.value) latest = this.#start(next.value)
+      const next =
+        remainingFindings(frame.outcome) === 0 ? frame.rule.return() : frame.rule.next(lastFindings.length === 0)
+      if (next.done === true) lastFindings = this.#finish(frame)
+      else if ('reader' in next.value) lastFindings = this.#start(next.value)
       else if (!this.#ignoredCodes.has(next.value.rule)) this.#report([next.value], '')
     }
-    return latest
+    return lastFindings
   }
 
   /** Returns the findings of a finished pair. For a new pair it pushes a frame, and `#finish` returns the findings. */
   #start(query: Query): readonly Finding[] {
     this.#budget.spend(QUERY_STEPS)
     const isVerdictOnly = query.path === undefined || this.#stack.at(-1)?.outcome.isVerdictOnly === true
-    const byWriter = this.#byReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
-    const known = byWriter.get(query.writer)
-    if (known?.state === 'done' && (isVerdictOnly || hasAllFindings(known)))
-      return this.#report(known.findings, query.path)
-    if (known?.state !== 'running' && known?.state !== 'assumed') {
-      if (known === undefined) this.#budget.countPair()
+    const byWriter = this.#outcomesByReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
+    const cachedOutcome = byWriter.get(query.writer)
+    if (cachedOutcome?.state === 'done' && (isVerdictOnly || hasAllFindings(cachedOutcome)))
+      return this.#report(cachedOutcome.findings, query.path)
+    if (cachedOutcome?.state !== 'running' && cachedOutcome?.state !== 'assumed') {
+      if (cachedOutcome === undefined) this.#budget.countPair()
       else this.#budget.spend(RERUN_STEPS)
       const outcome: Outcome = { findings: [], isVerdictOnly, state: 'running' }
-      this.#byReader.set(query.reader, byWriter.set(query.writer, outcome))
+      this.#outcomesByReader.set(query.reader, byWriter.set(query.writer, outcome))
       this.#stack.push({
         query,
         outcome,
         rule: this.#ruleOf(query, this.#budget),
-        compatibleBefore: this.#compatible.length
+        compatibleBefore: this.#compatibleOutcomes.length
       })
-    } else known.state = 'assumed'
+    } else cachedOutcome.state = 'assumed'
     return []
   }
 
   #finish({ query, outcome, compatibleBefore }: Frame): readonly Finding[] {
     this.#stack.pop()
-    if (outcome.findings.length === 0) this.#compatible.push(outcome)
+    if (outcome.findings.length === 0) this.#compatibleOutcomes.push(outcome)
     else if (outcome.state === 'assumed') {
-      for (const nested of this.#compatible.splice(compatibleBefore)) nested.state = 'stale'
+      for (const nestedOutcome of this.#compatibleOutcomes.splice(compatibleBefore)) nestedOutcome.state = 'stale'
     }
     outcome.state = 'done'
     return this.#report(outcome.findings, query.path)
@@ -98,16 +99,16 @@ export class Solver {
   #report(findings: readonly Finding[], path: string | undefined): readonly Finding[] {
     const target = this.#stack.at(-1)?.outcome
     if (target === undefined || path === undefined) return findings
-    for (const each of findings.slice(0, roomOf(target))) {
+    for (const problem of findings.slice(0, remainingFindings(target))) {
       this.#budget.spend(5)
-      target.findings.push({ rule: each.rule, path: path + each.path, describe: each.describe })
+      target.findings.push({ rule: problem.rule, path: path + problem.path, describe: problem.describe })
     }
     return findings
   }
 }
 
 /** How many more findings the pair needs before its rule can stop. */
-function roomOf({ findings, isVerdictOnly }: Outcome): number {
+function remainingFindings({ findings, isVerdictOnly }: Outcome): number {
   return (isVerdictOnly ? 1 : FINDINGS_MAX) - findings.length
 }
 

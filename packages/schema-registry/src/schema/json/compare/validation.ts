@@ -11,73 +11,80 @@ const QUOTED_CHARS_MAX = 200
 type Values = Extract<JsonNode, { kind: 'values' }>
 
 /** Takes two different values of a keyword. Returns the suffix of the error code, or null for a compatible change. */
-type Change = (reader: Json, writer: Json) => string | null
+type ChangeRule = (reader: Json, writer: Json) => string | null
 
-const exact: Change = () => 'CHANGED'
-const upper = bound('DECREASED', (reader, writer) => reader < writer)
-const lower = bound('INCREASED', (reader, writer) => reader > writer)
-const divisor: Change = (reader, writer) => {
-  const [read, written] = [reader, writer].map(value => decimalOf(digitsOf(value) ?? ''))
-  if (!read || !written) return 'CHANGED'
-  if (isMultipleOf(written, read)) return null
-  return isMultipleOf(read, written) ? 'EXPANDED' : 'CHANGED'
+const exactMatchRule: ChangeRule = () => 'CHANGED'
+const upperBoundRule = boundRule('DECREASED', (reader, writer) => reader < writer)
+const lowerBoundRule = boundRule('INCREASED', (reader, writer) => reader > writer)
+const multipleOfRule: ChangeRule = (reader, writer) => {
+  const [readerValue, writerValue] = [reader, writer].map(value => decimalOf(digitsOf(value) ?? ''))
+  if (!readerValue || !writerValue) return 'CHANGED'
+  if (isMultipleOf(writerValue, readerValue)) return null
+  return isMultipleOf(readerValue, writerValue) ? 'EXPANDED' : 'CHANGED'
 }
 
 const ASSERTIONS = {
-  string: table({ maxLength: upper, minLength: lower, pattern: exact }),
-  number: table({
-    maximum: upper,
-    minimum: lower,
-    exclusiveMaximum: upper,
-    exclusiveMinimum: lower,
-    multipleOf: divisor
+  string: ruleTable({ maxLength: upperBoundRule, minLength: lowerBoundRule, pattern: exactMatchRule }),
+  number: ruleTable({
+    maximum: upperBoundRule,
+    minimum: lowerBoundRule,
+    exclusiveMaximum: upperBoundRule,
+    exclusiveMinimum: lowerBoundRule,
+    multipleOf: multipleOfRule
   }),
-  array: table({ maxItems: upper, minItems: lower, maxContains: upper, minContains: lower, uniqueItems: exact }),
-  object: table({ maxProperties: upper, minProperties: lower })
+  array: ruleTable({
+    maxItems: upperBoundRule,
+    minItems: lowerBoundRule,
+    maxContains: upperBoundRule,
+    minContains: lowerBoundRule,
+    uniqueItems: exactMatchRule
+  }),
+  object: ruleTable({ maxProperties: upperBoundRule, minProperties: lowerBoundRule })
 }
 
-function table(changes: Record<string, Change>): { keyword: string; code: string; change: Change }[] {
+function ruleTable(changes: Record<string, ChangeRule>): { keyword: string; code: string; change: ChangeRule }[] {
   return Object.entries(changes).map(([keyword, change]) => ({ keyword, code: codeOf(keyword), change }))
 }
 
-function bound(suffix: string, isTighter: (reader: number, writer: number) => boolean): Change {
+function boundRule(suffix: string, isTighter: (reader: number, writer: number) => boolean): ChangeRule {
   return (reader, writer) => {
-    const [read, written] = [numberOf(reader), numberOf(writer)]
-    return read === null || written === null || isTighter(read, written) ? suffix : null
+    const [readerValue, writerValue] = [numberOf(reader), numberOf(writer)]
+    return readerValue === null || writerValue === null || isTighter(readerValue, writerValue) ? suffix : null
   }
 }
 
 export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keywords: unknown }>>, budget: Budget): Rule {
   for (const { keyword, code, change } of ASSERTIONS[reader.kind]) {
-    const read = reader.keywords[keyword] ?? false
-    const written = writer.keywords[keyword] ?? false
-    if (read === false || (typeof read !== 'string' && read === written)) continue
-    const isAdded = written === false
-    const readText = textOf(read, budget)
-    const writtenText = isAdded ? 'none' : textOf(written, budget)
-    if (readText === writtenText) continue
-    const suffix = isAdded ? 'ADDED' : change(read, written)
+    const readerValue = reader.keywords[keyword] ?? false
+    const writerValue = writer.keywords[keyword] ?? false
+    if (readerValue === false || (typeof readerValue !== 'string' && readerValue === writerValue)) continue
+    const isAdded = writerValue === false
+    const readerText = textOf(readerValue, budget)
+    const writerText = isAdded ? 'none' : textOf(writerValue, budget)
+    if (readerText === writerText) continue
+    const suffix = isAdded ? 'ADDED' : change(readerValue, writerValue)
     if (suffix !== null)
       yield finding(
         `${code}_${suffix}`,
         `/${keyword}`,
-        `has ${keyword} ${quoted(readText)}`,
-        `has ${quoted(writtenText)}`
+        `has ${keyword} ${quoted(readerText)}`,
+        `has ${quoted(writerText)}`
       )
   }
 }
 
 /** `enum` and `const`: the reader must list every value of the writer. */
 export function* values({ reader, writer }: Pair<Values>, budget: Budget): Rule {
-  const [read, written] = [textsOf(reader, budget), textsOf(writer, budget)]
-  const lost: string[] = []
-  for (const text of written) {
+  const [readerTexts, writerTexts] = [textsOf(reader, budget), textsOf(writer, budget)]
+  const missingValues: string[] = []
+  for (const text of writerTexts) {
     budget.spend(2 + text.length / 16)
-    if (!read.has(text)) lost.push(text)
+    if (!readerTexts.has(text)) missingValues.push(text)
   }
-  if (lost.length === 0) return
-  const rule = written.size - lost.length === read.size ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED'
-  yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${quoted(lost.join(', '))}`)
+  if (missingValues.length === 0) return
+  const rule =
+    writerTexts.size - missingValues.length === readerTexts.size ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED'
+  yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${quoted(missingValues.join(', '))}`)
 }
 
 function textsOf(node: Values, budget: Budget): ReadonlySet<string> {
@@ -86,7 +93,7 @@ function textsOf(node: Values, budget: Budget): ReadonlySet<string> {
   return texts
 }
 
-/** A text that is equal for equal values. Scalars take a faster path and cost fewer steps. */
+/** Serializes a value canonically, for equality checks. Scalars take a faster path and cost fewer steps. */
 function textOf(value: Json, budget: Budget): string {
   const isScalar = typeof value !== 'object'
   const text = isScalar ? JSON.stringify(value) : comparable(value)
