@@ -269,7 +269,9 @@ export async function changeMembers(
     if (typeof outcome !== 'string') {
       const isPending = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
       while (isPending() && raft.role === 'leader' && !isStopped()) await pause()
-      return raft.commitIndex >= outcome.index ? null : 'unknown'
+      // A later leader may have committed another entry at that index.
+      const isInLog = raft.term === outcome.term || raft.log.termAt(outcome.index) === outcome.term
+      return isInLog && raft.commitIndex >= outcome.index ? null : 'unknown'
     }
     if (!TRANSIENT_REJECTIONS.has(outcome)) return outcome
     await pause()

@@ -121,3 +121,17 @@ test('a pending change of members ends when the node stops', async () => {
   await wait()
   expect(outcomes).toEqual(['unknown', 'not-leader'])
 })
+
+test('a change of members that a new leader has overwritten is not reported as committed', async () => {
+  const clock = new ManualClock()
+  const { driver, finishDisk } = start(['n1'])
+  finishDisk()
+  const previous = driver.raft.log.last
+  const outcome = changeMembers(driver, { kind: 'add-learner', member: { id: 'n3', address: 'n3:1' } }, clock)
+  const index = previous.index + 1
+  const entries = [{ index, term: 9, kind: 'command', command: Buffer.from('x') }] as const
+  driver.receive({ from: 'n2', to: 'n1', term: 9, body: { kind: 'append', previous, entries, commitIndex: index } })
+  finishDisk()
+  clock.advance(50)
+  expect(await outcome).toBe('unknown')
+})
