@@ -269,6 +269,14 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     within: 'constructor',
     text: 'this.#hasStaleProducers',
     replacement: 'false'
+  },
+  {
+    id: 'f17',
+    name: 'a leader without partition 0 deletes the records of a compacted topic',
+    file: 'handlers/index.ts',
+    within: 'dataHandlers',
+    text: 'isOnlyCompacted(partitions.find(topic, index)?.settings)',
+    replacement: 'isOnlyCompacted(partitions.find(topic, 0)?.settings)'
   }
 ]
 

@@ -20,7 +20,7 @@ export interface DeleteRecordsDependencies {
   readonly clock: Clock
   readonly partitions: Pick<ReplicaManager, 'leader'>
   /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
-  readonly isOnlyCompacted: (topic: string) => boolean
+  readonly isOnlyCompacted: (topic: string, index: number) => boolean
   readonly controller: TrimController
 }
 
@@ -56,7 +56,7 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
         trim?.error ?? leader,
         { ...partition, offset },
         uncommittedLeaders,
-        dependencies.isOnlyCompacted(name)
+        dependencies.isOnlyCompacted(name, partition.partitionIndex)
       )
       if (trim !== undefined && trim.error === undefined)
         trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
@@ -101,7 +101,8 @@ function trimsOf(
   for (const { name, partitions: partitionRequests } of topics) {
     for (const partition of partitionRequests) {
       const leader = partitions.leader(name, partition.partitionIndex)
-      if (typeof leader === 'string' || uncommittedLeaders.has(leader) || isOnlyCompacted(name)) continue
+      if (typeof leader === 'string' || uncommittedLeaders.has(leader)) continue
+      if (isOnlyCompacted(name, partition.partitionIndex)) continue
       const { replica } = leader
       const offset = partition.offset === -1 ? replica.highWatermark : partition.offset
       if (needsTrim(replica, offset)) trims.set(partition, { leader, offset, previousStart: replica.clientLogStart })

@@ -108,7 +108,7 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
     offsetForLeaderEpochHandler(services),
     deleteRecordsHandler({
       ...services,
-      isOnlyCompacted: topic => isOnlyCompacted(partitions.find(topic, 0)?.settings)
+      isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
     })
   ]
 }

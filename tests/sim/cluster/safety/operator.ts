@@ -183,7 +183,13 @@ export class Operator {
     const { cluster, random, oracle } = this.#context
     const history = oracle.historyOf(ledger)
     const { endOffset, uncleanEpoch } = history
-    if (topic.configs['cleanup.policy'] === 'compact' || endOffset === 0) return
+    if (endOffset === 0) return
+    if (topic.configs['cleanup.policy'] === 'compact') {
+      return this.#startOn(topic, 'DeleteRecords', `compacted partition ${ledger.index}`, async () => {
+        const isDeleted = await this.#admin.deleteRecords(ledger, endOffset)
+        holds(!isDeleted, 'LOST', () => `DeleteRecords has emptied the compacted partition ${labelOf(ledger)}`)
+      })
+    }
     const ends = history.image.replicas.map(id => history.stateOf(id).endOffset)
     const behind = ends.filter(end => end > 0 && end < endOffset)
     const partial = random.between(1, endOffset)
@@ -246,6 +252,11 @@ export class Operator {
       ...(has('disk-pressure') ? [first] : random.pick([[], [], [], [first], [this.#drawReplicas(size)]]))
     ]
     const isCompacted = has('compaction')
+    // A leader must apply its topic's cleanup policy even if it has none of the other partitions.
+    if (isCompacted && has('delete-records')) {
+      const others = cluster.ids.filter(id => !first.includes(id))
+      if (others.length > 0) assignment.push([...others, ...first].slice(0, size))
+    }
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
     // A segment holds all bulk data on a slow link, and one batch of it under a throttle.
     const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
