@@ -7,7 +7,7 @@ import type { Config } from '../config/load.ts'
 export interface PeerSocketsOptions {
   readonly disk: Disk
   readonly clock: Clock
-  /** A peer does not use TLS, or its certificate is from another CA. */
+  /** Called when a peer does not use TLS, or its certificate is from another CA. */
   readonly onTlsError?: TlsErrorListener
 }
 
@@ -21,17 +21,17 @@ export async function peerSockets(
   const { peerCertificate, peerIdOf } = await import('@streambus/base/certificates')
   const { readClusterCa } = await import('../security/tls/cluster-ca.ts')
   const { certificate, key, chain } = readClusterCa(disk, values, clock.wallMs())
-  let own: KeyAndCertificate | null = null
+  let credentials: KeyAndCertificate | null = null
   const now = (): number => clock.wallMs()
-  const isMember = (presented: Parameters<typeof peerIdOf>[0]): boolean =>
-    peerIdOf(presented, { authority: certificate, nowMs: now() }) !== null
+  const isMember = (remoteCertificate: Parameters<typeof peerIdOf>[0]): boolean =>
+    peerIdOf(remoteCertificate, { authority: certificate, nowMs: now() }) !== null
   return tlsSockets(() => {
-    own = peerCertificate(own, {
+    credentials = peerCertificate(credentials, {
       authority: { certificate, key },
       brokerId: values['node.id'],
       hosts: [],
       nowMs: now()
     })
-    return { key: own.key, cert: own.certificate, ca: chain, isMember }
+    return { key: credentials.key, cert: credentials.certificate, ca: chain, isMember }
   }, onRefused)
 }

@@ -25,7 +25,7 @@ export interface Connections {
   take(socket: Socket, brokerId: number): void
   /** Closes all client connections. Clients may reconnect. */
   disconnectClients(): void
-  /** See Listener. */
+  /** Closes all current and future connections except those of these brokers. Null lifts the restriction. */
   restrictTo?(brokerIds: ReadonlySet<number> | null): void
 }
 
@@ -38,7 +38,7 @@ export interface Peers extends OtherBrokers {
   readonly clock: Clock
   /** The clock for partition logs; see ClusterClock. */
   readonly logClock: Clock
-  /** The time by which records age, given the local time. Undefined: there is no other clock to compare with. */
+  /** Converts local time to the time that retention uses. Undefined if there is no other clock to compare with. */
   readonly retentionTimeMs: ((wallMs: number) => number) | undefined
   /** For the replica layer and the metadata log only. Null without an inter-broker listener. */
   readonly replication: Replication | null

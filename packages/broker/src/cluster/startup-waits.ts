@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@streambus/base'
 
 const POLL_MS = 100
 /** Shorter waits, such as for an ordinary election, are not logged. */
-const QUIET_MS = 2_000
+const LOG_THRESHOLD_MS = 2_000
 
 export interface StartupWaitsOptions {
   readonly clock: Clock
@@ -11,12 +11,12 @@ export interface StartupWaitsOptions {
   readonly check: () => void
   /** Called when the startup is aborted. Must end the waits that do not go through `during`. */
   readonly onAborted: () => void
-  readonly onWaiting: (what: string) => void
+  readonly onWaiting: (description: string) => void
 }
 
 export class StartupWaits {
   readonly #options: StartupWaitsOptions
-  readonly #aborted = Promise.withResolvers<unknown>()
+  readonly #abortReason = Promise.withResolvers<unknown>()
   #timer: Timer
 
   constructor(options: StartupWaitsOptions) {
@@ -24,18 +24,18 @@ export class StartupWaits {
     this.#timer = options.clock.after(POLL_MS, () => this.#poll())
   }
 
-  /** Settles like `work`, or rejects with the error of `check`. `what` is logged if that takes long. */
-  async during<T>(what: string | null, work: Promise<T>): Promise<T> {
+  /** Settles like `work`, or rejects with the error of `check`. Logs `description` if the wait is long. */
+  async during<T>(description: string | null, work: Promise<T>): Promise<T> {
     const { clock, onWaiting } = this.#options
-    const late = what === null ? null : clock.after(QUIET_MS, () => onWaiting(what))
+    const logTimer = description === null ? null : clock.after(LOG_THRESHOLD_MS, () => onWaiting(description))
     try {
-      return await Promise.race([this.#aborted.promise.then(error => Promise.reject(error)), work])
+      return await Promise.race([this.#abortReason.promise.then(error => Promise.reject(error)), work])
     } finally {
-      late?.cancel()
+      logTimer?.cancel()
     }
   }
 
-  /** Called when the startup has ended, in whatever way. */
+  /** Called when startup has completed, failed or been aborted. */
   stop(): void {
     this.#timer.cancel()
   }
@@ -45,7 +45,7 @@ export class StartupWaits {
       this.#options.check()
       this.#timer = this.#options.clock.after(POLL_MS, () => this.#poll())
     } catch (error) {
-      this.#aborted.resolve(error)
+      this.#abortReason.resolve(error)
       this.#options.onAborted()
     }
   }

@@ -24,18 +24,18 @@ export function accessGaps(
   { values, protocols }: Pick<Config, 'values' | 'protocols'>,
   { acls, scramUsers }: Readonly<Record<'acls' | 'scramUsers', { readonly size: number }>>
 ): readonly string[] {
-  const gaps: string[] = []
+  const warnings: string[] = []
   if (acls.size > 0 && values['authorizer.class.name'] === '') {
-    gaps.push(
+    warnings.push(
       'the cluster has ACLs, but this broker does not enforce them: set authorizer.class.name as on the other brokers, or delete the ACLs'
     )
   }
   // Users may exist only for the admin port.
-  const isUsed = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
-  if (scramUsers.size > 0 && !isUsed) {
-    gaps.push(
+  const needsUsers = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['admin.users'].length > 0
+  if (scramUsers.size > 0 && !needsUsers) {
+    warnings.push(
       'the cluster has users, but this broker does not authenticate clients: start it with --secure, or add a SASL_SSL listener'
     )
   }
-  return gaps
+  return warnings
 }

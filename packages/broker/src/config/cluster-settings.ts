@@ -20,7 +20,7 @@ export interface ClusterConfig {
   readonly seedSetting?: string
   /** The only entry of a Kafka quorum setting, if it may be this broker. A new broker checks that with a handshake. */
   readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
-  /** This broker's own entry among the seeds, if its port is not the listener's: that needs a port mapping. */
+  /** This broker's own seed address, if its port differs from the listener's and so needs a port mapping. */
   readonly mappedAddress?: string
   /** Whether startup has found an existing cluster, which this broker must join. */
   readonly isJoining: boolean
@@ -35,7 +35,7 @@ export interface ClusterInput {
   readonly advertised: readonly Address[]
   /** The listener that Kafka would open for its controller. */
   readonly controller: ListenerAddress | null
-  /** Names a controller listener with TLS or SASL; null: there is none. */
+  /** Error text that names a controller listener with TLS or SASL, or null if there is no such listener. */
   readonly securedController: string | null
   /** Ports used by the other listeners. */
   readonly portsTaken: readonly number[]
@@ -50,35 +50,39 @@ const KAFKA_DEFAULT_NODE_ID = 1
 export function clusterConfig(input: ClusterInput, problems: string[]): ClusterConfig {
   const { values, kafka } = input
   const quorum = parseKafkaQuorum(kafka, problems)
-  const joined = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
-  const self = joined.length === 0 && quorum !== null ? namesOnlyItself(input, quorum) : null
-  const used = self === 'no' ? quorum : null
-  const seeds = used?.members.map(({ address }) => address) ?? joined
-  const own = used?.members.find(({ id }) => id === values['node.id'])?.address
-  const configured = values['cluster.advertised.listener']
-  const advertised = configured === '' ? (own ?? null) : seedOf('cluster.advertised.listener', configured, problems)
+  const joinSeeds = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
+  const selfMatch = joinSeeds.length === 0 && quorum !== null ? listsOnlyThisBroker(input, quorum) : null
+  const seedQuorum = selfMatch === 'no' ? quorum : null
+  const seeds = seedQuorum?.members.map(({ address }) => address) ?? joinSeeds
+  const ownQuorumAddress = seedQuorum?.members.find(({ id }) => id === values['node.id'])?.address
+  const advertisedText = values['cluster.advertised.listener']
+  const advertised =
+    advertisedText === '' ? (ownQuorumAddress ?? null) : seedOf('cluster.advertised.listener', advertisedText, problems)
   const listener = listenerOf(input, seeds.length > 0, problems)
-  // An operator who advertises that very address has set up the mapping on purpose.
-  const isConfirmed = configured !== '' && advertised === own
-  const isMapped = own !== undefined && !isConfirmed && parseAddress(own)?.port !== listener?.port
+  // If the operator explicitly advertises the same address, the port mapping is intentional.
+  const isConfirmed = advertisedText !== '' && advertised === ownQuorumAddress
+  const isMapped =
+    ownQuorumAddress !== undefined && !isConfirmed && parseAddress(ownQuorumAddress)?.port !== listener?.port
   return {
     listener,
     advertised,
     seeds,
-    ...(used !== null && { seedSetting: used.setting }),
-    ...(self === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
-    ...(isMapped && { mappedAddress: own }),
+    ...(seedQuorum !== null && { seedSetting: seedQuorum.setting }),
+    ...(selfMatch === 'perhaps' && quorum !== null && { presumedSelf: presumedSelfOf(quorum) }),
+    ...(isMapped && { mappedAddress: ownQuorumAddress }),
     isJoining: false
   }
 }
 
-/** Cluster settings that are valid, but have no effect or a risk in this combination. */
-export function clusterNotes(cluster: ClusterConfig, configured: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
+/** Returns warnings about cluster settings that are valid, but ineffective or risky in this combination. */
+export function clusterNotes(cluster: ClusterConfig, configuredNames: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
   const { listener, seeds, seedSetting, mappedAddress } = cluster
   const notes: string[] = []
-  const unused = listener === null ? NEED_LISTENER.filter(name => configured.has(name)) : []
-  if (unused.length > 0) notes.push(`these settings have no effect without a cluster.listener: ${unused.join(', ')}`)
-  if (configured.has('leader.replication.throttled.rate')) {
+  const ineffectiveSettings =
+    listener === null ? LISTENER_DEPENDENT_SETTINGS.filter(name => configuredNames.has(name)) : []
+  if (ineffectiveSettings.length > 0)
+    notes.push(`these settings have no effect without a cluster.listener: ${ineffectiveSettings.join(', ')}`)
+  if (configuredNames.has('leader.replication.throttled.rate')) {
     notes.push(
       'leader.replication.throttled.rate has no effect: follower.replication.throttled.rate throttles reassignments'
     )
@@ -93,29 +97,33 @@ export function clusterNotes(cluster: ClusterConfig, configured: Pick<ReadonlySe
   return notes
 }
 
-const NEED_LISTENER = ['cluster.advertised.listener', 'cluster.voters.lost', 'replica.lag.time.max.ms'] as const
+const LISTENER_DEPENDENT_SETTINGS = [
+  'cluster.advertised.listener',
+  'cluster.voters.lost',
+  'replica.lag.time.max.ms'
+] as const
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
  * Whether the quorum setting lists only this broker. `yes`: it is Kafka's usual single-node configuration, so no
  * address is contacted. `perhaps`: it would look the same on several brokers that share the configuration.
  */
-function namesOnlyItself(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
+function listsOnlyThisBroker(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
   const [{ id, address }] = members as [QuorumMember]
   if (members.length > 1 || isBrokerOnly(kafka)) return 'no'
   if (id !== null) return id === values['node.id'] ? 'yes' : 'no'
   const { host = '', port = -1 } = parseAddress(address) ?? {}
-  const own = parseAddress(values['cluster.listener']) ?? controller
-  const bound = own ?? listeners[0]
-  if (areDistinctLoopbacks(host, bound?.host ?? '')) return 'no'
-  const isOwnHost = LOOPBACK.test(host) || [own, ...listeners].some(each => each?.host === host)
+  const ownListener = parseAddress(values['cluster.listener']) ?? controller
+  const bindAddress = ownListener ?? listeners[0]
+  if (areDistinctLoopbacks(host, bindAddress?.host ?? '')) return 'no'
+  const isOwnHost = LOOPBACK.test(host) || [ownListener, ...listeners].some(each => each?.host === host)
   // Several brokers may advertise one host, such as that of their containers or of a load balancer.
   if (!isOwnHost && !advertised.some(each => each.host === host)) return 'no'
-  if (port === (own?.port ?? (bound?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
+  if (port === (ownListener?.port ?? (bindAddress?.port ?? 0) + 1)) return isOwnHost ? 'yes' : 'perhaps'
   // The command line may override the `listeners` of Kafka's default file, whose entry is then still this broker.
-  if (own !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
-  // Brokers that share the file have distinct ids, so at most one has kept that of the file.
+  if (ownListener !== null || port !== CLUSTER_PORT || !kafka.has('controller.listener.names')) return 'no'
+  // Brokers that share Kafka's default file have distinct ids, so at most one broker has the default id.
   return values['node.id'] === KAFKA_DEFAULT_NODE_ID ? 'yes' : 'perhaps'
 }
 
@@ -124,9 +132,9 @@ function presumedSelfOf({ setting, members }: Quorum): NonNullable<ClusterConfig
 }
 
 /** Brokers on one machine may use the same port on 127.0.0.1, 127.0.0.2 and so on. */
-function areDistinctLoopbacks(one: string, other: string): boolean {
+function areDistinctLoopbacks(hostA: string, hostB: string): boolean {
   const ipOf = (host: string): string => (host.startsWith('127.') ? host : '127.0.0.1')
-  return LOOPBACK.test(one) && LOOPBACK.test(other) && ipOf(one) !== ipOf(other)
+  return LOOPBACK.test(hostA) && LOOPBACK.test(hostB) && ipOf(hostA) !== ipOf(hostB)
 }
 
 function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
@@ -162,7 +170,7 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   return defaultListener(input, hasSeeds, requirement === null ? problems : [])
 }
 
-/** Picks the port after the first client listener's. It grants full access, so it must not be less protected. */
+/** Picks the first client port plus one. The port grants full access, so it must be as secure as the client ports. */
 function defaultListener(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
   const { values, listeners, protocols, portsTaken } = input
   const areClientsSecured =
@@ -173,20 +181,22 @@ function defaultListener(input: ClusterInput, hasSeeds: boolean, problems: strin
     problems.push(`client listeners require authentication, but the inter-broker listener does not: ${remedy}`)
   }
   const { host = '', port = 0 } = listeners[0] ?? {}
-  const isFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
-  if (isFree) return { host, port: port + 1, isPreset: true }
+  const isNextPortFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
+  if (isNextPortFree) return { host, port: port + 1, isPreset: true }
   return hasSeeds ? { host, port: 0, isPreset: true } : null
 }
 
 const CA_REMEDY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
 
-/** The Kafka setting that asks for TLS or SASL between brokers. The cluster port carries metadata and records. */
+/** Names the Kafka setting that requires TLS or SASL between brokers, for metadata or for records. Null if none. */
 function securityRequirement({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
   if (securedController !== null) return securedController
-  const configured = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
-  const named = protocols[listeners.findIndex(({ name }) => name === configured('inter.broker.listener.name'))]
-  if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name requires ${named}`
-  const protocol = configured('security.inter.broker.protocol')
+  const kafkaValue = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
+  const listenerProtocol =
+    protocols[listeners.findIndex(({ name }) => name === kafkaValue('inter.broker.listener.name'))]
+  if (listenerProtocol !== undefined && listenerProtocol !== 'PLAINTEXT')
+    return `inter.broker.listener.name requires ${listenerProtocol}`
+  const protocol = kafkaValue('security.inter.broker.protocol')
   return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol requires ${protocol}`
 }
 

@@ -47,16 +47,16 @@ const TYPE_CODES: Readonly<Record<SettingKind, number>> = {
   password: 9
 }
 
-/** Every broker setting, in order of names, and those of Apache Kafka that were given and have no effect. */
-export function describeBroker(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
-  const values = effectiveValues(config, dynamic)
+/** Describes every broker setting, and the configured Kafka settings that are ignored, sorted by name. */
+export function describeBroker(config: Config, dynamicLayers: DynamicLayers): readonly DescribedSetting[] {
+  const values = effectiveValues(config, dynamicLayers)
   const rows = SETTING_NAMES.map(name => {
     const setting = SETTINGS[name] as Setting<unknown>
     const isReadOnly = setting.dynamic === 'no'
     const value = setting.format(values[name])
-    return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamic) })
+    return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamicLayers) })
   })
-  const overrides = [...describeListenerOverrides(config, dynamic), ...describeIgnored(config, dynamic)]
+  const overrides = [...describeListenerOverrides(config, dynamicLayers), ...describeIgnored(config, dynamicLayers)]
   return overrides.length === 0 ? rows : [...rows, ...overrides].sort(byName)
 }
 
@@ -67,13 +67,13 @@ function byName(a: DescribedSetting, b: DescribedSetting): number {
 /** The values of a setting that has no default, in order of precedence. */
 function configuredLayers(
   name: string,
-  dynamic: DynamicLayers,
+  dynamicLayers: DynamicLayers,
   staticValue: string | undefined,
   isSensitive: boolean
 ): Layer[] {
   const layers: readonly (readonly [string | undefined, number])[] = [
-    [dynamic.broker.get(name), ConfigSource.dynamicBroker],
-    [dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault],
+    [dynamicLayers.broker.get(name), ConfigSource.dynamicBroker],
+    [dynamicLayers.clusterDefault.get(name), ConfigSource.dynamicDefault],
     [staticValue, ConfigSource.static]
   ]
   return layers.flatMap(([text, source]) =>
@@ -82,24 +82,28 @@ function configuredLayers(
 }
 
 /** Describes only the listener-prefixed settings that are set, because every listener could have all of them. */
-function describeListenerOverrides(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
-  const names = new Set([...dynamic.broker.keys(), ...dynamic.clusterDefault.keys(), ...config.ofListeners.keys()])
+function describeListenerOverrides(config: Config, dynamicLayers: DynamicLayers): readonly DescribedSetting[] {
+  const names = new Set([
+    ...dynamicLayers.broker.keys(),
+    ...dynamicLayers.clusterDefault.keys(),
+    ...config.ofListeners.keys()
+  ])
   return [...names].flatMap(name => {
     const setting = listenerSetting(name)?.setting
     if (setting === undefined) return []
-    const synonyms = configuredLayers(name, dynamic, config.ofListeners.get(name)?.text, setting.isSensitive)
+    const synonyms = configuredLayers(name, dynamicLayers, config.ofListeners.get(name)?.text, setting.isSensitive)
     return [
       describe(name, setting, { value: synonyms[0]?.value ?? null, isReadOnly: setting.dynamic === 'no', synonyms })
     ]
   })
 }
 
-/** The Kafka settings without effect that were given, at startup or at run time. */
-function describeIgnored(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
-  const altered = [...dynamic.broker.keys(), ...dynamic.clusterDefault.keys()].filter(isIgnoredSetting)
-  return [...new Set([...altered, ...config.ignored.keys()])].map(name => {
+/** Describes the ignored Kafka settings that are configured statically or dynamically. */
+function describeIgnored(config: Config, dynamicLayers: DynamicLayers): readonly DescribedSetting[] {
+  const dynamicNames = [...dynamicLayers.broker.keys(), ...dynamicLayers.clusterDefault.keys()].filter(isIgnoredSetting)
+  return [...new Set([...dynamicNames, ...config.ignored.keys()])].map(name => {
     const isSensitive = isSecret(name)
-    const synonyms = configuredLayers(name, dynamic, config.ignored.get(name)?.text, isSensitive)
+    const synonyms = configuredLayers(name, dynamicLayers, config.ignored.get(name)?.text, isSensitive)
     const { value, source } = synonyms[0] as Layer
     return {
       name,
@@ -115,12 +119,12 @@ function describeIgnored(config: Config, dynamic: DynamicLayers): readonly Descr
 }
 
 /** Describes every topic setting for a topic without overrides, sorted by name. */
-export function describeTopicDefaults(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
-  const broker = effectiveValues(config, dynamic)
+export function describeTopicDefaults(config: Config, dynamicLayers: DynamicLayers): readonly DescribedSetting[] {
+  const broker = effectiveValues(config, dynamicLayers)
   return TOPIC_SETTING_NAMES.map(name => {
     const setting = TOPIC_SETTINGS[name].setting as Setting<unknown>
     const value = setting.format(inherited(name, broker))
-    return describe(name, setting, { value, isReadOnly: false, synonyms: inheritedLayers(name, config, dynamic) })
+    return describe(name, setting, { value, isReadOnly: false, synonyms: inheritedLayers(name, config, dynamicLayers) })
   })
 }
 
@@ -130,34 +134,35 @@ export function describeTopic(
   overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
   if (overrides.size === 0) return defaults
-  const ignored = [...IGNORED_TOPIC_SETTINGS].flatMap(([name, setting]) => {
-    const value = normalised(setting, overrides.get(name))
+  const ignoredRows = [...IGNORED_TOPIC_SETTINGS].flatMap(([name, setting]) => {
+    const value = normalisedValue(setting, overrides.get(name))
     const synonyms = [{ name, value, source: ConfigSource.topic }]
     return value === null ? [] : [describe(name, setting, { value, isReadOnly: false, synonyms })]
   })
   const rows = defaults.map(row => {
     const { name } = row
     const setting = isTopicSettingName(name) ? (TOPIC_SETTINGS[name].setting as Setting<unknown>) : null
-    const value = setting === null ? null : normalised(setting, overrides.get(name))
+    const value = setting === null ? null : normalisedValue(setting, overrides.get(name))
     if (value === null) return row
     const source = ConfigSource.topic
     return { ...row, value, source, synonyms: [{ name, value, source }, ...row.synonyms] }
   })
-  return ignored.length === 0 ? rows : [...rows, ...ignored].sort(byName)
+  return ignoredRows.length === 0 ? rows : [...rows, ...ignoredRows].sort(byName)
 }
 
 /** Describes every group setting with the group's overrides applied, sorted by name. */
 export function describeGroup(
   config: Config,
-  dynamic: DynamicLayers,
+  dynamicLayers: DynamicLayers,
   overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
-  const broker = effectiveValues(config, dynamic)
+  const broker = effectiveValues(config, dynamicLayers)
   return GROUP_CONFIG_NAMES.map(name => {
     const { setting, ancestor }: GroupSetting = GROUP_CONFIGS[name]
     const value = setting.format(groupValue(name, overrides, broker))
-    const parentLayers = ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamic)
-    const isOverridden = normalised(setting, overrides.get(name)) !== null
+    const parentLayers =
+      ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamicLayers)
+    const isOverridden = normalisedValue(setting, overrides.get(name)) !== null
     const synonyms = isOverridden ? [{ name, value, source: ConfigSource.group }, ...parentLayers] : parentLayers
     return describe(name, setting, { value, isReadOnly: false, synonyms })
   })
@@ -198,10 +203,10 @@ function describe(
   }
 }
 
-/** Layers of the broker settings behind a topic setting, each in its own name and unit, as Kafka shows them. */
-function inheritedLayers(name: TopicSettingName, config: Config, dynamic: DynamicLayers): readonly Layer[] {
+/** The synonyms that a topic setting inherits from broker settings. As in Kafka, each keeps its name and unit. */
+function inheritedLayers(name: TopicSettingName, config: Config, dynamicLayers: DynamicLayers): readonly Layer[] {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
-  if (ancestors.length > 0) return ancestors.flatMap(ancestor => layersOf(ancestor.name, config, dynamic))
+  if (ancestors.length > 0) return ancestors.flatMap(ancestor => layersOf(ancestor.name, config, dynamicLayers))
   return [defaultLayer(name, setting)]
 }
 
@@ -210,7 +215,7 @@ function defaultLayer(name: string, setting: Setting<unknown>): Layer {
 }
 
 /** The canonical form of a stored value, or null if it is missing or cannot be parsed. */
-function normalised(setting: Setting<unknown>, text: string | undefined): string | null {
+function normalisedValue(setting: Setting<unknown>, text: string | undefined): string | null {
   const parsed = text === undefined ? null : setting.parse(text)
   return parsed !== null && 'value' in parsed ? setting.format(parsed.value) : null
 }

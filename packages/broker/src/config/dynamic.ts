@@ -12,10 +12,10 @@ export interface DynamicConfigs {
   configsOf(resource: 'broker', name: string): ReadonlyMap<string, string>
 }
 
-/** `image` is null until the metadata is loaded. */
+/** Returns the per-broker and cluster-wide dynamic settings. `image` is null until the metadata is loaded. */
 export function dynamicLayers({ values }: Pick<Config, 'values'>, image: DynamicConfigs | null): DynamicLayers {
-  const of = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
-  return { broker: of(String(values['node.id'])), clusterDefault: of('') }
+  const brokerConfigs = (name: string): ReadonlyMap<string, string> => image?.configsOf('broker', name) ?? new Map()
+  return { broker: brokerConfigs(String(values['node.id'])), clusterDefault: brokerConfigs('') }
 }
 
 /** Where a value comes from, with Kafka's codes (DescribeConfigs). */
@@ -46,34 +46,36 @@ export function effectiveValues(config: Config, layers: DynamicLayers): ConfigVa
 export function layersOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly Layer[] {
   const setting = SETTINGS[name] as Setting<unknown>
   const layers: Layer[] = []
-  const add = (value: string | null | undefined, source: number): void => {
+  const addLayer = (value: string | null | undefined, source: number): void => {
     if (value === undefined || value === null) return
     layers.push({ name, value: setting.isSensitive ? null : value, source })
   }
-  add(dynamic.broker.get(name), ConfigSource.dynamicBroker)
-  add(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
-  if (config !== null && config.sources.has(name)) add(setting.format(config.values[name]), ConfigSource.static)
-  add(setting.format(setting.default), ConfigSource.default)
+  addLayer(dynamic.broker.get(name), ConfigSource.dynamicBroker)
+  addLayer(dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault)
+  if (config !== null && config.sources.has(name)) addLayer(setting.format(config.values[name]), ConfigSource.static)
+  addLayer(setting.format(setting.default), ConfigSource.default)
   return layers
 }
 
 /** Validates a dynamic change of a broker setting, and returns the error or null. A null `text` deletes the value. */
 export function dynamicProblem(name: string, text: string | null): string | null {
-  const prefixed = listenerSetting(name)
-  if (prefixed !== null) {
+  const listenerOverride = listenerSetting(name)
+  if (listenerOverride !== null) {
     if (text === null) return null
-    return prefixed.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, prefixed.setting, text)
+    return listenerOverride.setting.dynamic === 'no'
+      ? notDynamicMessage(name)
+      : textProblem(name, listenerOverride.setting, text)
   }
   if (!isSettingName(name)) {
     if (isKafkaSetting(name)) return text === null ? null : ignoredSettingProblem(name, text)
     return `${name} is not a broker setting${didYouMean(name, SETTING_NAMES)}`
   }
   const setting = SETTINGS[name] as Setting<unknown>
-  if (setting.dynamic === 'no') return notDynamic(name)
+  if (setting.dynamic === 'no') return notDynamicMessage(name)
   return text === null ? null : textProblem(name, setting, text)
 }
 
-function notDynamic(name: string): string {
+function notDynamicMessage(name: string): string {
   return `${name} cannot be changed at run time: set it in the configuration and restart the broker`
 }
 

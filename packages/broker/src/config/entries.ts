@@ -31,14 +31,14 @@ export interface Settings {
   readonly ignored: ReadonlyMap<string, RawValue>
 }
 
-/** The text that the last of `layers` gives a setting of any kind. */
+/** The raw value of a setting, taken from the last of `layers` that sets it. */
 export function textIn(layers: readonly Settings[], name: string): string | undefined {
   return layers
     .map(
       ({ rawValues, ofListeners, ignored }) =>
         rawValues.get(name as SettingName) ?? ofListeners.get(name) ?? ignored.get(name)
     )
-    .findLast(found => found !== undefined)?.text
+    .findLast(rawValue => rawValue !== undefined)?.text
 }
 
 export interface Diagnostics {
@@ -61,57 +61,62 @@ const REMOVED_SETTINGS: ReadonlyMap<string, string> = new Map([
   ['advertised.port', 'use advertised.listeners']
 ])
 
-interface Rules {
+interface ClassificationRules {
   /** Whether the last of several entries for one setting wins; otherwise a duplicate is an error. */
   readonly allowsDuplicates: boolean
   /** Builds the error message for an unknown setting. */
   readonly unknown?: (entry: Entry) => string
 }
 
-export function classifyEntries(entries: readonly Entry[], rules: Rules, diagnostics: Diagnostics): Settings {
+export function classifyEntries(
+  entries: readonly Entry[],
+  rules: ClassificationRules,
+  diagnostics: Diagnostics
+): Settings {
   const rawValues = new Map<SettingName, RawValue>()
   const ofListeners = new Map<string, RawValue>()
   const ignored = new Map<string, RawValue>()
-  const unsupported = new Map<string, Entry[]>()
+  const entriesByUnsupportedFeature = new Map<string, Entry[]>()
   const add = (name: SettingName, entry: Entry): void => {
     const known = rawValues.get(name)
     if (known !== undefined) reportDuplicate(name, { known, entry }, rules, diagnostics)
     rawValues.set(name, { text: textFor(name, entry), where: entry.where })
   }
-  for (const [at, entry] of entries.entries()) {
+  for (const [index, entry] of entries.entries()) {
     const { name, text, where } = entry
-    const prefixed = listenerSetting(name)
+    const listenerOverride = listenerSetting(name)
     if (isSettingName(name)) add(name, entry)
-    else if (prefixed !== null) ofListeners.set(prefixed.name, { text, where })
+    else if (listenerOverride !== null) ofListeners.set(listenerOverride.name, { text, where })
     else if (ALIASES.has(name)) continue
     else if (isKafkaSetting(name)) {
       const feature = unsupportedEffectOf(name, text)
       if (feature === null) ignored.set(name, { text, where })
-      else unsupported.set(feature, [...(unsupported.get(feature) ?? []), entry])
-    } else diagnostics.problems.push(rules.unknown?.(entry) ?? unknownSetting(entry, entries[at - 1]))
+      else entriesByUnsupportedFeature.set(feature, [...(entriesByUnsupportedFeature.get(feature) ?? []), entry])
+    } else diagnostics.problems.push(rules.unknown?.(entry) ?? unknownSettingMessage(entry, entries[index - 1]))
   }
   for (const entry of entries) {
     const alias = ALIASES.get(entry.name)
     if (alias === undefined || entry.text.trim() === alias.unset) continue
-    const known = rawValues.get(alias.name)
-    if (known === undefined) add(alias.name, entry)
-    else if (known.text.trim() !== entry.text.trim()) {
-      diagnostics.notes.push(`${entry.name} (${entry.where}) is overridden by ${alias.name} (${known.where})`)
+    const existingValue = rawValues.get(alias.name)
+    if (existingValue === undefined) add(alias.name, entry)
+    else if (existingValue.text.trim() !== entry.text.trim()) {
+      diagnostics.notes.push(`${entry.name} (${entry.where}) is overridden by ${alias.name} (${existingValue.where})`)
     }
   }
-  for (const [feature, causes] of unsupported) diagnostics.problems.push(unsupportedFeatureMessage(feature, causes))
+  for (const [feature, causes] of entriesByUnsupportedFeature)
+    diagnostics.problems.push(unsupportedFeatureMessage(feature, causes))
   return { rawValues, ofListeners, ignored }
 }
 
 function reportDuplicate(
   name: string,
   { known, entry }: { readonly known: RawValue; readonly entry: Entry },
-  { allowsDuplicates }: Rules,
+  { allowsDuplicates }: ClassificationRules,
   { problems, notes }: Diagnostics
 ): void {
-  const duplicate = `${name} is set twice (${known.where}, ${entry.where})`
-  if (!allowsDuplicates) problems.push(`${duplicate}: remove one`)
-  else if (known.text !== entry.text) notes.push(`${duplicate}: the last value is used`)
+  const message = `${name} is set twice (${known.where}, ${entry.where})`
+  if (!allowsDuplicates) problems.push(`${message}: remove one`)
+  else if (known.text !== entry.text) notes.push(`${message}: the last value is used`)
 }
 
 /** Accepts YAML's number notations, such as 0x10, for numeric settings. Other values stay as written. */
@@ -124,10 +129,10 @@ function textFor(name: SettingName, { text, decimal }: Entry): string {
 function unsupportedFeatureMessage(feature: string, causes: readonly Entry[]): string {
   const [first] = causes
   const names = [...new Set(causes.map(({ name }) => name))]
-  const listed = names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
+  const nameList = names.length > 3 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
   const verb = names.length === 1 ? 'requires' : 'require'
   return (
-    `${listed} (${first?.where ?? ''}) ${verb} ${feature}, which this broker does not support: remove ` +
+    `${nameList} (${first?.where ?? ''}) ${verb} ${feature}, which this broker does not support: remove ` +
     `${names.length === 1 ? 'it' : 'them'} (see docs/SECURITY.md and KNOWN-GAPS.md)`
   )
 }
@@ -145,7 +150,7 @@ function mayBeSecret({ name, text }: Entry, previous: Entry | undefined): boolea
   return previous !== undefined && isSecret(previous.name) && (text === '' || !name.includes('.'))
 }
 
-function unknownSetting(entry: Entry, previous: Entry | undefined): string {
+function unknownSettingMessage(entry: Entry, previous: Entry | undefined): string {
   const { name, where } = entry
   if (mayBeSecret(entry, previous)) {
     return `an entry (${where}) is not a setting, and is hidden because it may be a secret: look for a missing = or \\`
@@ -154,8 +159,8 @@ function unknownSetting(entry: Entry, previous: Entry | undefined): string {
 }
 
 function hintFor(name: string): string {
-  const instead = REMOVED_SETTINGS.get(name)
-  if (instead !== undefined) return `: ${instead}`
+  const remedy = REMOVED_SETTINGS.get(name)
+  if (remedy !== undefined) return `: ${remedy}`
   const [ancestor] = isTopicSettingName(name) ? TOPIC_SETTINGS[name].ancestors : []
   if (ancestor !== undefined) return ` of the broker: the default for topics is ${ancestor.name}`
   return didYouMean(name, [...SETTING_NAMES, ...KAFKA_SETTING_NAMES])
@@ -176,17 +181,17 @@ const QUOTES: ReadonlyMap<string, string> = new Map([
  */
 export function withoutQuotes(text: string): string {
   const trimmed = text.trim()
-  const whole = unwrapped(trimmed)
-  if (whole !== null) return whole
-  const items = trimmed.split(',').map(item => unwrapped(item.trim()))
+  const unquotedText = textInQuotes(trimmed)
+  if (unquotedText !== null) return unquotedText
+  const items = trimmed.split(',').map(item => textInQuotes(item.trim()))
   return items.length > 1 && items.every(item => item !== null) ? items.join(',') : text
 }
 
 /** The text inside one pair of enclosing quotes, or null if it is not quoted in that way. */
-function unwrapped(text: string): string | null {
-  const [open = ''] = text
-  const close = QUOTES.get(open)
-  if (close === undefined || text.length < 2 || !text.endsWith(close)) return null
+function textInQuotes(text: string): string | null {
+  const [openingQuote = ''] = text
+  const closingQuote = QUOTES.get(openingQuote)
+  if (closingQuote === undefined || text.length < 2 || !text.endsWith(closingQuote)) return null
   const inner = text.slice(1, -1)
-  return inner.includes(close) || inner.includes(open) ? null : inner
+  return inner.includes(closingQuote) || inner.includes(openingQuote) ? null : inner
 }

@@ -22,8 +22,8 @@ export const GROUP_CONFIGS = {
     setting: SETTINGS['group.consumer.assignment.interval.ms'],
     ancestor: 'group.consumer.assignment.interval.ms'
   },
-  'consumer.heartbeat.interval.ms': bounded('group.consumer.heartbeat.interval.ms'),
-  'consumer.session.timeout.ms': bounded('group.consumer.session.timeout.ms'),
+  'consumer.heartbeat.interval.ms': boundedSetting('group.consumer.heartbeat.interval.ms'),
+  'consumer.session.timeout.ms': boundedSetting('group.consumer.session.timeout.ms'),
   'errors.deadletterqueue.copy.record.enable': {
     setting: boolean({
       default: false,
@@ -54,11 +54,11 @@ export const GROUP_CONFIGS = {
     })
   },
   'share.delivery.count.limit': {
-    ...bounded('group.share.delivery.count.limit'),
+    ...boundedSetting('group.share.delivery.count.limit'),
     // As in Kafka, a group may exceed the range of the broker's default.
     setting: int({ default: 5, min: 2, max: 25, doc: SETTINGS['group.share.delivery.count.limit'].doc })
   },
-  'share.heartbeat.interval.ms': bounded('group.share.heartbeat.interval.ms'),
+  'share.heartbeat.interval.ms': boundedSetting('group.share.heartbeat.interval.ms'),
   'share.isolation.level': {
     setting: oneOf({
       default: 'read_uncommitted',
@@ -72,8 +72,8 @@ export const GROUP_CONFIGS = {
       doc: 'Whether a record is delivered only after all earlier records with its key in its partition are finished.'
     })
   },
-  'share.partition.max.record.locks': bounded('group.share.partition.max.record.locks'),
-  'share.record.lock.duration.ms': bounded('group.share.record.lock.duration.ms'),
+  'share.partition.max.record.locks': boundedSetting('group.share.partition.max.record.locks'),
+  'share.record.lock.duration.ms': boundedSetting('group.share.record.lock.duration.ms'),
   'share.renew.acknowledge.enable': {
     setting: boolean({ default: true, doc: 'Whether a member may renew the lock on a record that it is processing.' })
   },
@@ -88,7 +88,7 @@ export const GROUP_CONFIGS = {
       doc: 'Wait before the first redelivery of a record. It doubles with each attempt, and jitter shortens it by up to half. 0: no wait.'
     })
   },
-  'share.session.timeout.ms': bounded('group.share.session.timeout.ms')
+  'share.session.timeout.ms': boundedSetting('group.share.session.timeout.ms')
 } as const satisfies Record<string, GroupSetting>
 
 export type GroupConfigName = keyof typeof GROUP_CONFIGS
@@ -102,13 +102,13 @@ export function isGroupConfigName(name: string): name is GroupConfigName {
 }
 
 /** Kafka names the bounds of `group.share.x` `group.share.min.x` and `group.share.max.x`. */
-function bounded(ancestor: NumericSettingName): GroupSetting<number> {
-  const bound = (side: string): NumericSettingName =>
+function boundedSetting(ancestor: NumericSettingName): GroupSetting<number> {
+  const boundName = (side: string): NumericSettingName =>
     ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumericSettingName
-  return { setting: SETTINGS[ancestor], ancestor, bounds: [bound('min'), bound('max')] }
+  return { setting: SETTINGS[ancestor], ancestor, bounds: [boundName('min'), boundName('max')] }
 }
 
-/** Days, hours, minutes and seconds, at least one of them. Java's Duration, which Kafka uses, has no larger unit. */
+/** An ISO 8601 duration in days, hours, minutes and seconds. Kafka uses Java's Duration, which has no larger unit. */
 const DURATION = /^P(?!$)(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:[.,]\d{0,9})?)S)?)?$/i
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000]
 const BY_DURATION = 'by_duration:'
@@ -118,8 +118,8 @@ export function parseOffsetReset(text: string): OffsetReset | null {
   if (text === 'earliest' || text === 'latest') return text
   const match = text.startsWith(BY_DURATION) ? DURATION.exec(text.slice(BY_DURATION.length)) : null
   if (match === null) return null
-  const total = UNITS_MS.reduce((sum, unitMs, at) => sum + unitMs * Number(match[at + 1]?.replace(',', '.') ?? 0), 0)
-  const durationMs = Math.round(total)
+  const totalMs = UNITS_MS.reduce((sum, unitMs, at) => sum + unitMs * Number(match[at + 1]?.replace(',', '.') ?? 0), 0)
+  const durationMs = Math.round(totalMs)
   return Number.isSafeInteger(durationMs) ? { durationMs } : null
 }
 

@@ -63,7 +63,7 @@ function heartbeatProblem(
 }
 
 function backoffProblem(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
-  const [first, max] = ['share.retry.backoff.ms', 'share.retry.backoff.max.ms'] as const
-  const [firstMs, maxMs] = [groupValue(first, overrides, broker), groupValue(max, overrides, broker)]
-  return firstMs > maxMs ? `${first} (${firstMs}) must be at most ${max} (${maxMs})` : null
+  const [initialName, max] = ['share.retry.backoff.ms', 'share.retry.backoff.max.ms'] as const
+  const [initialMs, maxMs] = [groupValue(initialName, overrides, broker), groupValue(max, overrides, broker)]
+  return initialMs > maxMs ? `${initialName} (${initialMs}) must be at most ${max} (${maxMs})` : null
 }

@@ -1,11 +1,11 @@
-// Decides which Kafka settings without effect AlterConfigs accepts, so that tools written for Kafka keep working.
+// Decides which ignored Kafka settings AlterConfigs accepts, so that tools written for Kafka keep working.
 import { isKafkaSetting, kafkaTypeCode, unsupportedEffectOf } from './kafka-settings.ts'
 import { listenerSetting, splitPrefix } from './listener-settings.ts'
 import { isSettingName } from './schema.ts'
 import { boolean, double, int, long, type Setting } from './setting.ts'
 
-/** These describe how the cluster is formed. Kafka does not change them at run time either. */
-const STATIC_ONLY: ReadonlySet<string> = new Set([
+/** Settings that define the cluster topology. They are read-only in Kafka too. */
+const STATIC_ONLY_SETTINGS: ReadonlySet<string> = new Set([
   'controller.listener.names',
   'controller.quorum.bootstrap.servers',
   'controller.quorum.voters',
@@ -32,17 +32,17 @@ export function isIgnoredSetting(name: string): boolean {
 
 /** Why the Kafka setting `name`, which this broker does not have, cannot be set at run time; null when it can. */
 export function ignoredSettingProblem(name: string, text: string): string | null {
-  const plain = splitPrefix(name)?.plain ?? name
-  if (!isKafkaSetting(plain)) return `${name} cannot be set for one listener`
-  if (STATIC_ONLY.has(plain)) return `${name} cannot be changed at run time`
-  const feature = unsupportedEffectOf(name, text) ?? runTimeFeature(plain, text)
+  const baseName = splitPrefix(name)?.plain ?? name
+  if (!isKafkaSetting(baseName)) return `${name} cannot be set for one listener`
+  if (STATIC_ONLY_SETTINGS.has(baseName)) return `${name} cannot be changed at run time`
+  const feature = unsupportedEffectOf(name, text) ?? unsupportedDynamicFeature(baseName, text)
   if (feature !== null) return `${name} requires ${feature}, which this broker does not support`
-  const parsed = PARSERS.get(kafkaTypeCode(plain))?.parse(text)
+  const parsed = PARSERS.get(kafkaTypeCode(baseName))?.parse(text)
   if (parsed === undefined || 'value' in parsed) return null
   return `${name} is "${text}": must be ${parsed.problem}`
 }
 
-/** An operator cordons a directory in order to remove its disk, and would rely on it staying empty. */
-function runTimeFeature(name: string, text: string): string | null {
+/** Rejects cordoned.log.dirs, because an operator who plans to remove a disk relies on the directory staying empty. */
+function unsupportedDynamicFeature(name: string, text: string): string | null {
   return name === 'cordoned.log.dirs' && text.trim() !== '' ? 'cordoning of log directories' : null
 }

@@ -1,9 +1,9 @@
-// Kafka settings that this broker does not have, and which of them it must reject rather than ignore. From Apache
-// Kafka 3.9 to 4.3, because people bring their `server.properties`.
+// Lists the settings of Apache Kafka 3.9 to 4.3 that this broker lacks, and those that it must reject rather than
+// ignore. Users often reuse their `server.properties`.
 import { listenerSetting, splitPrefix } from './listener-settings.ts'
 
 /** Names by their type in Kafka. Their values are shown and logged, so never list a secret here. */
-const NAMES = {
+const NAMES_BY_TYPE = {
   boolean: `
     auto.include.jmx.reporter broker.id.generation.enable controlled.shutdown.enable
     controller.quorum.auto.join.enable eligible.leader.replicas.enable follower.fetch.last.tiered.offset.enable
@@ -96,18 +96,18 @@ const NAMES = {
 
 /** Kafka's ConfigType codes. */
 const TYPE_CODES = { boolean: 1, string: 2, int: 3, short: 4, long: 5, double: 6, list: 7, class: 8 } as const
-const PASSWORD = 9
+const PASSWORD_TYPE_CODE = 9
 
-const TYPES: ReadonlyMap<string, number> = new Map(
-  Object.entries(NAMES).flatMap(([type, names]) =>
+const TYPE_CODE_BY_NAME: ReadonlyMap<string, number> = new Map(
+  Object.entries(NAMES_BY_TYPE).flatMap(([type, names]) =>
     names
       .trim()
       .split(/\s+/)
-      .map((name): [string, number] => [name, TYPE_CODES[type as keyof typeof NAMES]])
+      .map((name): [string, number] => [name, TYPE_CODES[type as keyof typeof NAMES_BY_TYPE]])
   )
 )
 
-export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPES.keys()]
+export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPE_CODE_BY_NAME.keys()]
 
 /** The prefixes of settings for ZooKeeper, and for plugins and products that run beside Kafka. */
 const IGNORED_PREFIXES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
@@ -124,7 +124,7 @@ const SECURITY_TUNING = [
   /^sasl\.kerberos\.(kinit\.cmd|min\.time\.before\.relogin|ticket\.renew\.(jitter|window\.factor))$/,
   /^delegation\.token\.(expiry\.check\.interval|expiry\.time|max\.lifetime)\.ms$/
 ]
-/** Kafka's own classes, whose behaviour this broker has. */
+/** Kafka's built-in classes whose behaviour this broker implements. */
 const BUILT_IN_CLASSES = [
   'DefaultKafkaPrincipalBuilder',
   '(OAuthBearerValidator|PlainServer|ScramServer)CallbackHandler',
@@ -174,41 +174,43 @@ const UNSUPPORTED_FEATURES: readonly UnsupportedFeature[] = [
 /** Kafka's defaults for these settings, which leave the feature disabled. */
 const DISABLED_VALUES = /^(|null|none|false|0|plaintext|2147483647)$/i
 
-/** With a listener prefix these must be known: a misspelt one would leave the listener without its protection. */
+/** Unknown listener-prefixed settings with these words are rejected: a typo would leave the listener unprotected. */
 const SECURITY_WORDS = /ssl|sasl|auth|principal|super\.users|\.acl\./i
 
 /** Whether `name` is a Kafka setting that StreamBus does not have, be it ignored or rejected. */
 export function isKafkaSetting(name: string): boolean {
-  const plain = splitPrefix(name)?.plain ?? name
-  const isListenerOverride = plain !== name && !SECURITY_WORDS.test(plain)
+  const baseName = splitPrefix(name)?.plain ?? name
+  const isListenerOverride = baseName !== name && !SECURITY_WORDS.test(baseName)
   return (
     isListenerOverride ||
-    TYPES.has(plain) ||
-    IGNORED_PREFIXES.test(plain) ||
-    OUTBOUND_SASL.some(names => names.test(plain)) ||
-    UNSUPPORTED_FEATURES.some(({ names }) => names.test(plain))
+    TYPE_CODE_BY_NAME.has(baseName) ||
+    IGNORED_PREFIXES.test(baseName) ||
+    OUTBOUND_SASL.some(names => names.test(baseName)) ||
+    UNSUPPORTED_FEATURES.some(({ names }) => names.test(baseName))
   )
 }
 
 /** The unsupported feature that this value would enable in Kafka, or null if it is safe to ignore. */
 export function unsupportedEffectOf(name: string, text: string): string | null {
-  const plain = splitPrefix(name)?.plain ?? name
-  if (SECURITY_TUNING.some(names => names.test(plain))) return null
-  if (plain === 'sasl.kerberos.principal.to.local.rules' && text.trim() === 'DEFAULT') return null
-  const feature = UNSUPPORTED_FEATURES.find(({ names }) => names.test(plain))
+  const baseName = splitPrefix(name)?.plain ?? name
+  if (SECURITY_TUNING.some(names => names.test(baseName))) return null
+  if (baseName === 'sasl.kerberos.principal.to.local.rules' && text.trim() === 'DEFAULT') return null
+  const feature = UNSUPPORTED_FEATURES.find(({ names }) => names.test(baseName))
   if ((feature?.except ?? DISABLED_VALUES).test(text.trim())) return null
-  const isControllerOnly = plain === 'process.roles' && !/broker/i.test(text)
+  const isControllerOnly = baseName === 'process.roles' && !/broker/i.test(text)
   return feature?.description ?? (isControllerOnly ? 'a controller-only node' : null)
 }
 
 /** Kafka's ConfigType code for a setting. Unlisted settings are strings. */
 export function kafkaTypeCode(name: string): number {
-  return isSecret(name) ? PASSWORD : (TYPES.get(splitPrefix(name)?.plain ?? name) ?? TYPE_CODES.string)
+  return isSecret(name)
+    ? PASSWORD_TYPE_CODE
+    : (TYPE_CODE_BY_NAME.get(splitPrefix(name)?.plain ?? name) ?? TYPE_CODES.string)
 }
 
 /** Whether this is a Kafka setting, with or without a listener prefix, that is known not to hold a secret. */
 export function isPublicKafkaSetting(name: string): boolean {
-  return TYPES.has(splitPrefix(name)?.plain ?? name)
+  return TYPE_CODE_BY_NAME.has(splitPrefix(name)?.plain ?? name)
 }
 
 /** Whether the setting's value must never be shown or logged. */

@@ -29,7 +29,7 @@ const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
 export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
 
 const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
-const PREFIXED = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
+const PREFIXED_NAME = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
 
 export interface PrefixedName {
   /** The listener and the mechanism are in lower case, as in Kafka. */
@@ -41,7 +41,7 @@ export interface PrefixedName {
 
 /** `listener.name.LISTENER.[MECHANISM.]NAME`; null for any other name. */
 export function splitPrefix(name: string): PrefixedName | null {
-  const [, listener, mechanism, plain = ''] = PREFIXED.exec(name) ?? []
+  const [, listener, mechanism, plain = ''] = PREFIXED_NAME.exec(name) ?? []
   if (listener === undefined) return null
   return { listener: listener.toLowerCase(), mechanism: mechanism?.toLowerCase() ?? null, plain }
 }
@@ -49,7 +49,7 @@ export function splitPrefix(name: string): PrefixedName | null {
 export interface ListenerSetting {
   /** The full name, with its prefix in lower case. */
   readonly name: string
-  /** Its `parse` rejects every value when the prefix is one with which the setting would have no effect. */
+  /** The setting's definition. Its `parse` rejects every value if the prefix would make the setting ineffective. */
   readonly setting: Setting<unknown>
 }
 
@@ -93,12 +93,12 @@ export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly str
 }
 
 /** A value and its precedence. The lower rank wins. */
-interface Ranked {
+interface RankedValue {
   readonly value: unknown
   readonly rank: number
 }
 
-/** Settings that specify the same store. The one with higher precedence unsets the other, so it is never ignored. */
+/** Alternative settings for one keystore or truststore. The setting with higher precedence unsets its alternative. */
 const ALTERNATIVES: { readonly [Name in ListenerSettingName]?: ListenerSettingName } = {
   'ssl.truststore.certificates': 'ssl.truststore.location',
   'ssl.truststore.location': 'ssl.truststore.certificates',
@@ -121,14 +121,17 @@ export function resolveListener(
   const dynamic = [broker, clusterDefault].map(
     layer => new Map(Array.from(layer, ([name, text]) => [listenerSetting(name)?.name ?? name, text]))
   )
-  const lookUp = (plain: ListenerSettingName): Ranked => {
+  const lookUp = (plain: ListenerSettingName): RankedValue => {
     const setting = LISTENER_SETTINGS[plain] as Setting<unknown>
-    const prefixed = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
-    const own = prefixed.flatMap(name => [...dynamic.map(layer => layer.get(name)), config.ofListeners.get(name)?.text])
-    // KIP-684: SASL_SSL listeners ask for a client certificate only by a setting with their prefix.
+    const prefixedNames = [...new Set([mechanism, null])].map(each => nameOf({ listener, mechanism: each, plain }))
+    const listenerTexts = prefixedNames.flatMap(name => [
+      ...dynamic.map(layer => layer.get(name)),
+      config.ofListeners.get(name)?.text
+    ])
+    // KIP-684: a SASL_SSL listener requests a client certificate only if the setting has the listener's prefix.
     const inherits = plain !== 'ssl.client.auth' || protocolOf(config, listener) !== 'SASL_SSL'
-    const inherited = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
-    const texts = [...own, ...inherited]
+    const globalTexts = inherits && setting.dynamic !== 'no' ? dynamic.map(layer => layer.get(plain)) : []
+    const texts = [...listenerTexts, ...globalTexts]
     for (const [rank, text] of texts.entries()) {
       const parsed = text === undefined ? null : setting.parse(text)
       if (parsed !== null && 'value' in parsed) return { value: parsed.value, rank }
@@ -138,14 +141,14 @@ export function resolveListener(
   const valueOf = (plain: ListenerSettingName): unknown => {
     const { value, rank } = lookUp(plain)
     const alternative = ALTERNATIVES[plain]
-    const other = alternative === undefined ? null : lookUp(alternative)
-    return other !== null && other.value !== '' && other.rank < rank ? '' : value
+    const competitor = alternative === undefined ? null : lookUp(alternative)
+    return competitor !== null && competitor.value !== '' && competitor.rank < rank ? '' : value
   }
   return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
 }
 
-/** Kafka's images write `-` as three underscores and `_` as two; one is accepted as well. */
-function variableForm(text: string): string {
+/** Kafka's images write `-` as three underscores and `_` as two. A single underscore is accepted for both. */
+function toVariableName(text: string): string {
   return text.replaceAll(/[^a-z0-9]+/gi, '_').toUpperCase()
 }
 
@@ -154,23 +157,25 @@ function variableForm(text: string): string {
  * has no listener prefix. `listeners`: the names of the broker's listeners, which a variable does not delimit.
  */
 export function listenerSettingOf(variable: string, listeners: readonly string[]): string | null {
-  const [, rest] = /^LISTENER_NAME_(.+)$/.exec(variableForm(variable)) ?? []
+  const [, rest] = /^LISTENER_NAME_(.+)$/.exec(toVariableName(variable)) ?? []
   if (rest === undefined) return null
-  const known = [...listeners, ...HTTP_LISTENERS]
-    .filter(name => rest.startsWith(`${variableForm(name)}_`))
+  const matchingListeners = [...listeners, ...HTTP_LISTENERS]
+    .filter(name => rest.startsWith(`${toVariableName(name)}_`))
     .sort((a, b) => b.length - a.length)
-  // A listener that this broker does not have ends where a setting begins.
-  const others = Array.from(rest.matchAll(/_/g), ({ index }) => rest.slice(0, index))
+  // The name of an unknown listener may end at any underscore that a setting name follows.
+  const possibleListeners = Array.from(rest.matchAll(/_/g), ({ index }) => rest.slice(0, index))
   const candidates = (names: readonly string[]) =>
     names.map(listener => {
-      const tail = rest.slice(variableForm(listener).length + 1)
-      const mechanism = MECHANISM_PREFIXES.find(each => tail.startsWith(`${variableForm(each)}_`))
+      const tail = rest.slice(toVariableName(listener).length + 1)
+      const mechanism = MECHANISM_PREFIXES.find(each => tail.startsWith(`${toVariableName(each)}_`))
       const plain = tail.slice(mechanism === undefined ? 0 : mechanism.length + 1).replaceAll('_', '.')
       const name = ['listener.name', listener, mechanism, plain].filter(part => part !== undefined).join('.')
       return { name: name.toLowerCase(), isSetting: Object.hasOwn(LISTENER_SETTINGS, plain.toLowerCase()) }
     })
-  const found = candidates([...known, ...others]).find(({ isSetting }) => isSetting) ?? candidates(known)[0]
-  return found?.name ?? null
+  const match =
+    candidates([...matchingListeners, ...possibleListeners]).find(({ isSetting }) => isSetting) ??
+    candidates(matchingListeners)[0]
+  return match?.name ?? null
 }
 
 /** Warns of security settings that are valid but, as in Kafka, apply to no listener of this broker. */
@@ -180,10 +185,12 @@ export function securityNotes(
 ): readonly string[] {
   const { values, listeners, ofListeners, cluster } = config
   const notes: string[] = []
-  const known = new Set([...listeners.map(({ name }) => name), ...HTTP_LISTENERS].map(name => name.toLowerCase()))
-  const orphans = [...ofListeners.keys()].filter(name => !known.has(splitPrefix(name)?.listener ?? ''))
-  if (orphans.length > 0)
-    notes.push(`these settings belong to no client listener of this broker: ${orphans.join(', ')}`)
+  const listenerNames = new Set(
+    [...listeners.map(({ name }) => name), ...HTTP_LISTENERS].map(name => name.toLowerCase())
+  )
+  const unusedSettings = [...ofListeners.keys()].filter(name => !listenerNames.has(splitPrefix(name)?.listener ?? ''))
+  if (unusedSettings.length > 0)
+    notes.push(`these settings belong to no client listener of this broker: ${unusedSettings.join(', ')}`)
   if (controller !== null && cluster.listener === null && values['cluster.listener'] === 'auto') {
     notes.push(
       `listener ${controller.name} is not opened: other brokers can join only if cluster.ssl.ca.location is set`
@@ -198,15 +205,17 @@ export function clientAuthWarnings(
   { broker, clusterDefault }: DynamicLayers
 ): readonly string[] {
   const plain = 'ssl.client.auth'
-  const global = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
-  if (global.toLowerCase() === 'none') return []
-  const configured = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
+  const globalValue = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
+  if (globalValue.toLowerCase() === 'none') return []
+  const configuredNames = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
     name.toLowerCase()
   )
   return config.listeners.flatMap(({ name }, at) => {
-    const own = `listener.name.${name.toLowerCase()}.${plain}`
-    if (config.protocols[at] !== 'SASL_SSL' || configured.includes(own)) return []
+    const prefixedName = `listener.name.${name.toLowerCase()}.${plain}`
+    if (config.protocols[at] !== 'SASL_SSL' || configuredNames.includes(prefixedName)) return []
     const effect = `the SASL_SSL listener ${name} does not request a client certificate`
-    return [`${effect}, because a global ${plain} does not apply to it (KIP-684): set ${own}=${global}, or =none`]
+    return [
+      `${effect}, because a global ${plain} does not apply to it (KIP-684): set ${prefixedName}=${globalValue}, or =none`
+    ]
   })
 }

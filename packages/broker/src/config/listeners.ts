@@ -4,19 +4,19 @@ export interface Address {
   readonly port: number
 }
 
-/** A listener's address. An empty host means every interface, of IPv6 and IPv4; port 0 a free port. */
+/** A listener's address. An empty host binds all IPv4 and IPv6 interfaces, and port 0 picks a free port. */
 export interface ListenerAddress extends Address {
   readonly name: string
 }
 
-/** What follows the last colon is the port: Kafka takes IPv6 addresses without brackets, too. */
+/** The port follows the last colon, because Kafka also accepts IPv6 addresses without brackets. */
 const HOST_PORT = /^(.*):(\d{1,5})\/?$/s
 const IPV6 = /^[0-9A-Fa-f.]*(?::[0-9A-Fa-f.]*){2,}(?:%[\w.-]+)?$/
 const HOST_NAME = /^[^:/[\]\s]*$/
-const NAMED = /^([A-Za-z][\w.-]*):\/\/(.*)$/s
+const NAMED_ADDRESS = /^([A-Za-z][\w.-]*):\/\/(.*)$/s
 const PORT_MAX = 65_535
 /** The wildcard bind addresses. */
-const ANY_HOST: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
 
 /** True for addresses that only this machine reaches. */
 export function isLoopback(host: string): boolean {
@@ -25,8 +25,8 @@ export function isLoopback(host: string): boolean {
 
 /** Reads `host:port`, `[v6]:port`, `:port`, `*:port` and a port alone; the last three are every interface. */
 export function parseAddress(text: string): Address | null {
-  const [, written = '', port = ''] = HOST_PORT.exec(/^\d{1,5}$/.test(text) ? `:${text}` : text) ?? []
-  const host = written.replace(/^\[(.+:.+|::)\]$/, '$1')
+  const [, hostText = '', port = ''] = HOST_PORT.exec(/^\d{1,5}$/.test(text) ? `:${text}` : text) ?? []
+  const host = hostText.replace(/^\[(.+:.+|::)\]$/, '$1')
   if (port === '' || Number(port) > PORT_MAX || !(IPV6.test(host) || HOST_NAME.test(host))) return null
   return { host: host === '*' ? '' : host, port: Number(port) }
 }
@@ -45,7 +45,7 @@ export interface ParsedListeners {
   readonly protocols: readonly Protocol[]
   /** The first controller listener, which is excluded from `listeners`. */
   readonly controller: ListenerAddress | null
-  /** Names a controller listener with TLS or SASL, and its protocol; null: there is none. */
+  /** Error text that names a controller listener with TLS or SASL, or null if there is no such listener. */
   readonly securedController: string | null
 }
 
@@ -67,19 +67,21 @@ export interface ListenerRules {
   readonly isPreset: boolean
 }
 
-/** Reads and checks the three settings together; every problem goes to `problems`. */
+/** Parses and validates the three listener settings together. Appends errors to `problems`. */
 export function parseListeners(
   settings: ListenerSettings,
   { without, isPreset }: ListenerRules,
   problems: string[]
 ): ParsedListeners {
-  const isServed = ({ name }: ListenerAddress): boolean => !without.has(name)
-  const opened = parseAll('listeners', settings.listeners, problems)
-  const listeners = opened.filter(isServed)
-  const all = parseAll('advertised.listeners', settings['advertised.listeners'], problems).filter(isServed)
-  const fits = ({ name, port }: ListenerAddress): boolean =>
+  const isClientListener = ({ name }: ListenerAddress): boolean => !without.has(name)
+  const allListeners = parseAll('listeners', settings.listeners, problems)
+  const listeners = allListeners.filter(isClientListener)
+  const allAdvertised = parseAll('advertised.listeners', settings['advertised.listeners'], problems).filter(
+    isClientListener
+  )
+  const matchesListener = ({ name, port }: ListenerAddress): boolean =>
     listeners.some(listener => listener.name === name && listener.port === port)
-  const advertised = isPreset ? all.filter(fits) : all
+  const advertised = isPreset ? allAdvertised.filter(matchesListener) : allAdvertised
   if (settings.listeners.length === 0) problems.push('listeners is empty: set at least one, NAME://host:port')
   const protocols = protocolsOf(settings['listener.security.protocol.map'], listeners, problems)
   checkPorts(listeners, problems)
@@ -87,26 +89,29 @@ export function parseListeners(
     if (listeners.some(listener => listener.name === name)) continue
     problems.push(`advertised.listeners has ${name}, which is not in listeners: add it there, or remove it here`)
   }
-  const controllerListener = opened.find(({ name }) => without.has(name))
-  // A node with the broker role alone names the controller listener without opening it. One that the map does not
-  // have is PLAINTEXT, as in Kafka.
-  const named = [...without].map(name => ({ name, host: '', port: 0 }))
-  const controllerProtocols = protocolsOf(settings['listener.security.protocol.map'], named, [])
-  const at = controllerProtocols.findIndex(protocol => protocol !== 'PLAINTEXT')
+  const controllerListener = allListeners.find(({ name }) => without.has(name))
+  // A broker-only node names the controller listener without opening it. As in Kafka, a controller listener that is
+  // missing from the protocol map uses PLAINTEXT.
+  const controllers = [...without].map(name => ({ name, host: '', port: 0 }))
+  const controllerProtocols = protocolsOf(settings['listener.security.protocol.map'], controllers, [])
+  const securedIndex = controllerProtocols.findIndex(protocol => protocol !== 'PLAINTEXT')
   return {
     listeners,
     protocols,
     advertised: listeners.map(listener => advertisedFor(listener, advertised, problems)),
     controller: controllerListener ?? null,
-    securedController: at < 0 ? null : `listener ${named[at]?.name} requires ${controllerProtocols[at]}`
+    securedController:
+      securedIndex < 0
+        ? null
+        : `listener ${controllers[securedIndex]?.name} requires ${controllerProtocols[securedIndex]}`
   }
 }
 
 function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerAddress[], problems: string[]): Address {
-  const explicit = advertised.find(({ name }) => name === listener.name)
-  const { name, host, port } = explicit ?? listener
-  if (!ANY_HOST.has(host)) return { host, port }
-  if (explicit !== undefined && host !== '') {
+  const advertisedEntry = advertised.find(({ name }) => name === listener.name)
+  const { name, host, port } = advertisedEntry ?? listener
+  if (!WILDCARD_HOSTS.has(host)) return { host, port }
+  if (advertisedEntry !== undefined && host !== '') {
     problems.push(
       `advertised.listeners has ${name}://${host}:${port}, an address that clients cannot connect to: use a host ` +
         'name or address that they can reach, or remove the entry'
@@ -117,20 +122,20 @@ function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerA
 }
 
 function parseAll(setting: string, texts: readonly string[], problems: string[]): ListenerAddress[] {
-  const found: ListenerAddress[] = []
+  const listeners: ListenerAddress[] = []
   for (const text of texts) {
-    const [, name = 'PLAINTEXT', rest = text] = NAMED.exec(text) ?? []
+    const [, name = 'PLAINTEXT', rest = text] = NAMED_ADDRESS.exec(text) ?? []
     const address = parseAddress(rest)
-    const upper = name.toUpperCase()
+    const listenerName = name.toUpperCase()
     if (address === null) {
       problems.push(
         `${setting} has "${text}": must be NAME://host:port, such as PLAINTEXT://127.0.0.1:9092; port 0 … 65535`
       )
-    } else if (found.some(listener => listener.name === upper)) {
-      problems.push(`${setting} has ${upper} twice: give each listener a unique name`)
-    } else found.push({ name: upper, ...address })
+    } else if (listeners.some(listener => listener.name === listenerName)) {
+      problems.push(`${setting} has ${listenerName} twice: give each listener a unique name`)
+    } else listeners.push({ name: listenerName, ...address })
   }
-  return found
+  return listeners
 }
 
 /** As in Kafka, a listener with one of these names needs no entry in the protocol map. */
@@ -149,15 +154,15 @@ function protocolsOf(
   listeners: readonly ListenerAddress[],
   problems: string[]
 ): readonly Protocol[] {
-  const known = new Map<string, Protocol>(PROTOCOLS.map(name => [name, name]))
+  const protocolByName = new Map<string, Protocol>(PROTOCOLS.map(name => [name, name]))
   for (const entry of map) {
     const [name = '', protocol = ''] = entry.split(':').map(part => part.trim().toUpperCase())
-    if (isProtocol(protocol)) known.set(name, protocol)
+    if (isProtocol(protocol)) protocolByName.set(name, protocol)
     else
       problems.push(`listener.security.protocol.map has "${entry}": must be NAME:PROTOCOL with ${PROTOCOLS.join(', ')}`)
   }
   return listeners.map(({ name }) => {
-    const protocol = known.get(name)
+    const protocol = protocolByName.get(name)
     if (protocol === undefined) {
       problems.push(
         `listeners has ${name}, whose protocol is unknown: name it PLAINTEXT or add ${name}:PLAINTEXT to ` +
@@ -169,12 +174,12 @@ function protocolsOf(
 }
 
 function checkPorts(listeners: readonly ListenerAddress[], problems: string[]): void {
-  const seen = new Set<string>()
+  const seenAddresses = new Set<string>()
   for (const { name, host, port } of listeners) {
     const address = `${host}:${port}`
-    if (port !== 0 && seen.has(address))
+    if (port !== 0 && seenAddresses.has(address))
       problems.push(`listeners has ${address} twice, again for ${name}: give it another port`)
-    seen.add(address)
+    seenAddresses.add(address)
   }
 }
 

@@ -25,7 +25,7 @@ export interface Config {
   readonly sources: ReadonlyMap<SettingName, string>
   /** The settings whose value comes from the defaults file, which the operator has not chosen. */
   readonly presets: ReadonlySet<SettingName>
-  /** Settings of Apache Kafka that were given and have no effect here. */
+  /** The configured Apache Kafka settings that have no effect in StreamBus. */
   readonly ignored: ReadonlyMap<string, RawValue>
   /** Warnings about the configuration, for the operator. */
   readonly notes: readonly string[]
@@ -59,7 +59,7 @@ export interface SchemaRegistryListener extends HttpAddress {
 }
 
 export interface ConfigInput {
-  /** Content of the configuration file: YAML, settings nested or dotted, or `.properties` as Kafka has them. */
+  /** The content of the configuration file: YAML with nested or dotted names, or Kafka's `.properties` format. */
   readonly fileText?: string
   /** The file's path, for messages. */
   readonly filePath?: string
@@ -73,7 +73,7 @@ export interface ConfigInput {
   readonly flags?: Readonly<Record<string, string>>
   /** The source of `flags`, for messages. Default: the command line. */
   readonly flagsFrom?: string
-  /** The caller adds a cluster CA before the start, as `--secure` does, so its absence is no error. */
+  /** Whether the caller adds a cluster CA before startup, as `--secure` does. A missing CA is then not an error. */
   readonly willHaveClusterCa?: boolean
 }
 
@@ -92,7 +92,7 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const hasKafkaFile = MOUNTED_PROPERTIES.includes(input.filePath ?? '')
   const image = readsKafkaVariables(environment)
     ? readKafkaImage(
-        { environment, readFile: input.readFile ?? noFile, preset, file, hasKafkaFile, overrides },
+        { environment, readFile: input.readFile ?? throwFileNotFound, preset, file, hasKafkaFile, overrides },
         diagnostics
       )
     : null
@@ -106,7 +106,7 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
   checkListenerOverrides(ofListeners, diagnostics.problems)
   const isPreset = (name: SettingName): boolean => rawValues.get(name) === preset.rawValues.get(name)
-  const config = assemble(
+  const config = buildConfig(
     { rawValues, ofListeners, ignored },
     { environment, isPreset, willHaveClusterCa },
     diagnostics
@@ -114,7 +114,7 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   return image === null ? config : Object.freeze({ ...config, scramUsers: image.scramUsers })
 }
 
-function noFile(path: string): never {
+function throwFileNotFound(path: string): never {
   throw Object.assign(new Error(`${path} does not exist`), { code: 'ENOENT' })
 }
 
@@ -126,16 +126,16 @@ interface LoadContext {
 
 /** Returns the valid settings of one source, and reports the invalid ones even if another source overrides them. */
 function validSettings({ rawValues }: Settings, problems: string[]): ReadonlyMap<SettingName, RawValue> {
-  const valid = new Map(rawValues)
+  const validValues = new Map(rawValues)
   for (const [name, { text, where }] of rawValues) {
     const setting = SETTINGS[name] as Setting<unknown>
     const parsed = setting.parse(text)
     if ('value' in parsed) continue
-    const shown = setting.isSensitive ? 'a hidden value' : `"${setting.redact?.(text) ?? text}"`
-    problems.push(`${name} is ${shown} (${where}): must be ${parsed.problem}`)
-    valid.delete(name)
+    const displayValue = setting.isSensitive ? 'a hidden value' : `"${setting.redact?.(text) ?? text}"`
+    problems.push(`${name} is ${displayValue} (${where}): must be ${parsed.problem}`)
+    validValues.delete(name)
   }
-  return valid
+  return validValues
 }
 
 function checkListenerOverrides(rawValues: ReadonlyMap<string, RawValue>, problems: string[]): void {
@@ -143,12 +143,12 @@ function checkListenerOverrides(rawValues: ReadonlyMap<string, RawValue>, proble
     const setting = listenerSetting(name)?.setting
     const parsed = setting?.parse(text)
     if (parsed === undefined || 'value' in parsed) continue
-    const shown = setting?.isSensitive === true ? 'a hidden value' : `"${setting?.redact?.(text) ?? text}"`
-    problems.push(`${name} is ${shown} (${where}): must be ${parsed.problem}`)
+    const displayValue = setting?.isSensitive === true ? 'a hidden value' : `"${setting?.redact?.(text) ?? text}"`
+    problems.push(`${name} is ${displayValue} (${where}): must be ${parsed.problem}`)
   }
 }
 
-function assemble(
+function buildConfig(
   { rawValues, ofListeners, ignored }: Settings,
   { environment, isPreset, willHaveClusterCa }: LoadContext,
   { problems, notes }: Diagnostics
@@ -167,13 +167,13 @@ function assemble(
     ...schemaListener,
     isPreset: isPreset('schema.registry.listener')
   }
-  const others = listeners.map(({ name, ...address }) => ({ owner: `listener ${name}`, ...address }))
-  checkPort('admin.listener', adminListener, others, problems)
-  if (adminListener !== null) others.push({ owner: 'admin.listener', ...adminListener })
+  const otherListeners = listeners.map(({ name, ...address }) => ({ owner: `listener ${name}`, ...address }))
+  checkPort('admin.listener', adminListener, otherListeners, problems)
+  if (adminListener !== null) otherListeners.push({ owner: 'admin.listener', ...adminListener })
   if (schemaRegistryListener?.isPreset === false) {
-    checkPort('schema.registry.listener', schemaRegistryListener, others, problems)
+    checkPort('schema.registry.listener', schemaRegistryListener, otherListeners, problems)
   }
-  const portsTaken = [...others, ...(schemaRegistryListener === null ? [] : [schemaRegistryListener])].map(
+  const portsTaken = [...otherListeners, ...(schemaRegistryListener === null ? [] : [schemaRegistryListener])].map(
     ({ port }) => port
   )
   const cluster = clusterConfig(
@@ -234,9 +234,9 @@ function expandPaths(
   const isWindows = process.platform === 'win32'
   const pathContext = { home: environment[isWindows ? 'USERPROFILE' : 'HOME'] ?? environment['HOME'], isWindows }
   const expand = (name: SettingName, text: string): string => {
-    const found = expandPath(text, pathContext)
-    if ('path' in found) return found.path
-    problems.push(`${name} has ${JSON.stringify(text)}: ${found.problem}`)
+    const result = expandPath(text, pathContext)
+    if ('path' in result) return result.path
+    problems.push(`${name} has ${JSON.stringify(text)}: ${result.problem}`)
     return text
   }
   return {
@@ -272,11 +272,13 @@ function parseHttpListener(name: HttpListener, values: ConfigValues, problems: s
 function checkPort(
   name: HttpListener,
   address: Address | null,
-  others: readonly (Address & { readonly owner: string })[],
+  otherListeners: readonly (Address & { readonly owner: string })[],
   problems: string[]
 ): void {
-  const same = others.find(({ host, port }) => port !== 0 && port === address?.port && host === address.host)
-  if (same !== undefined) problems.push(`${name} uses the same port as ${same.owner}: choose another port`)
+  const conflict = otherListeners.find(
+    ({ host, port }) => port !== 0 && port === address?.port && host === address.host
+  )
+  if (conflict !== undefined) problems.push(`${name} uses the same port as ${conflict.owner}: choose another port`)
 }
 
 /** Tracing requires metrics, because spans are built from the request timestamps that they record. */
@@ -293,11 +295,11 @@ function checkTracing(values: ConfigValues, problems: string[]): void {
 
 function checkDirectories(directories: readonly string[], problems: string[]): void {
   if (directories.length === 0) problems.push('log.dirs is empty: set at least one directory')
-  const seen = new Set<string>()
+  const seenPaths = new Set<string>()
   for (const directory of directories) {
-    const plain = directory.replace(/^(\.\/)+(?=.)|(?<=.)\/+$/g, '')
-    if (seen.has(plain)) problems.push(`log.dirs has ${directory} twice: list each directory once`)
-    seen.add(plain)
+    const normalizedPath = directory.replace(/^(\.\/)+(?=.)|(?<=.)\/+$/g, '')
+    if (seenPaths.has(normalizedPath)) problems.push(`log.dirs has ${directory} twice: list each directory once`)
+    seenPaths.add(normalizedPath)
   }
 }
 
@@ -308,7 +310,7 @@ export interface PathContext {
 }
 
 /** `file:///C:/data` → `C:/data`, and `~\data` → `~/data`. Windows accepts either separator. */
-function withSlashes(text: string): string {
+function normalizeWindowsPath(text: string): string {
   return text.replace(/^file:\/\/(\/(?=[A-Za-z]:)|(?=\/))/, '').replace(/^~\\/, '~/')
 }
 
@@ -317,7 +319,7 @@ export function expandPath(
   text: string,
   { home, isWindows }: PathContext
 ): { readonly path: string } | { readonly problem: string } {
-  const path = isWindows ? withSlashes(text) : text.replace(/^file:\/\/(?=\/)/, '')
+  const path = isWindows ? normalizeWindowsPath(text) : text.replace(/^file:\/\/(?=\/)/, '')
   if (/["'“”„‘’]$|^["'“”„‘’]/u.test(path)) return { problem: 'it begins or ends with a quote: remove it' }
   if (/^\[|\]$/.test(path))
     return { problem: 'it begins or ends with a bracket: separate directories with commas only' }

@@ -41,17 +41,17 @@ export function compilePattern(re2: Re2, text: string, { lengthMax, programMax }
   }
   if (expandedLength(text) > Math.max(EXPANSION_MAX, programMax))
     throw new PatternError('its repetitions {n,m} are too large')
-  let compiled: RE2JS
+  let regex: RE2JS
   try {
-    compiled = re2.RE2JS.compile(text)
+    regex = re2.RE2JS.compile(text)
   } catch (error) {
     if (error instanceof re2.RE2JSException) throw new PatternError(error.message)
     throw error
   }
-  if (compiled.programSize() > programMax) {
-    throw new PatternError(`it compiles to ${compiled.programSize()} instructions, at most ${programMax} are allowed`)
+  if (regex.programSize() > programMax) {
+    throw new PatternError(`it compiles to ${regex.programSize()} instructions, at most ${programMax} are allowed`)
   }
-  return { text, matches: name => compiled.testExact(name) }
+  return { text, matches: name => regex.testExact(name) }
 }
 
 /** Compiles a setting's pattern, and loads re2js synchronously because parsing cannot await. Throws PatternError. */
@@ -62,33 +62,33 @@ export function patternOfSetting(text: string): NamePattern {
 
 const REPETITION = /\{(\d+)(?:,(\d*))?\}/y
 /** A character class or an escape, which compiles to one instruction. */
-const SINGLE = /\[\^?\]?(?:\\.|[^\]\\])*\]|\\./sy
+const CLASS_OR_ESCAPE = /\[\^?\]?(?:\\.|[^\]\\])*\]|\\./sy
 
 /** Estimates the number of instructions after all repetitions, including nested ones, are expanded. */
 function expandedLength(text: string): number {
-  const outer: number[] = []
+  const outerGroupSizes: number[] = []
   let total = 0
   /** Size of the last atom, which a following repetition would multiply. */
-  let last = 0
-  for (let at = 0; at < text.length; ) {
-    REPETITION.lastIndex = SINGLE.lastIndex = at
-    const repeated = REPETITION.exec(text)
-    const length = repeated?.[0].length ?? SINGLE.exec(text)?.[0].length ?? 1
-    if (repeated !== null) {
-      const times = Math.max(1, Number(repeated[2] || repeated[1]))
-      total += last * (times - 1)
-      last *= times
-    } else if (text[at] === '(') {
-      outer.push(total)
-      total = last = 0
-    } else if (text[at] === ')') {
-      last = total
-      total += outer.pop() ?? 0
+  let lastAtomSize = 0
+  for (let position = 0; position < text.length; ) {
+    REPETITION.lastIndex = CLASS_OR_ESCAPE.lastIndex = position
+    const repetition = REPETITION.exec(text)
+    const length = repetition?.[0].length ?? CLASS_OR_ESCAPE.exec(text)?.[0].length ?? 1
+    if (repetition !== null) {
+      const repeatCount = Math.max(1, Number(repetition[2] || repetition[1]))
+      total += lastAtomSize * (repeatCount - 1)
+      lastAtomSize *= repeatCount
+    } else if (text[position] === '(') {
+      outerGroupSizes.push(total)
+      total = lastAtomSize = 0
+    } else if (text[position] === ')') {
+      lastAtomSize = total
+      total += outerGroupSizes.pop() ?? 0
     } else {
-      last = 1
+      lastAtomSize = 1
       total++
     }
-    at += length
+    position += length
   }
-  return outer.reduce((sum, size) => sum + size, total)
+  return outerGroupSizes.reduce((sum, size) => sum + size, total)
 }

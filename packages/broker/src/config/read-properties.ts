@@ -5,20 +5,21 @@ import type { Entry } from './entries.ts'
 export function readProperties(path: string, text: string): readonly Entry[] {
   const entries: Entry[] = []
   const lines = text.split(/\r\n?|\n/)
-  for (let at = 0; at < lines.length; at++) {
-    const where = `${path} line ${at + 1}`
-    let line = (lines[at] as string).trimStart()
+  for (let index = 0; index < lines.length; index++) {
+    const where = `${path} line ${index + 1}`
+    let line = (lines[index] as string).trimStart()
     if (line === '' || line.startsWith('#') || line.startsWith('!')) continue
-    while (isContinued(line) && at + 1 < lines.length) line = line.slice(0, -1) + (lines[++at] as string).trimStart()
+    while (isContinued(line) && index + 1 < lines.length)
+      line = line.slice(0, -1) + (lines[++index] as string).trimStart()
     const match = /^((?:\\.|[^\\=:\s])*)\s*[=:]?\s*(.*)$/s.exec(line)
-    entries.push({ name: unescaped(match?.[1] ?? ''), text: unescaped(match?.[2] ?? '').trimEnd(), where })
+    entries.push({ name: decodeEscapes(match?.[1] ?? ''), text: decodeEscapes(match?.[2] ?? '').trimEnd(), where })
   }
   return entries
 }
 
-/** A value as Kafka reads it after its image has copied it from a variable into `server.properties`. */
+/** Unescapes a variable's value as Kafka would, because the Kafka images copy variables into `server.properties`. */
 export function propertyValue(text: string): string {
-  return unescaped(text.replaceAll(/\\\r?\n\s*/g, ''))
+  return decodeEscapes(text.replaceAll(/\\\r?\n\s*/g, ''))
 }
 
 /** A line continues if it ends with an odd number of backslashes. */
@@ -28,7 +29,7 @@ function isContinued(line: string): boolean {
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f: '\f' }
 
-function unescaped(text: string): string {
+function decodeEscapes(text: string): string {
   return text.replace(/\\(?:u([0-9A-Fa-f]{4})|(.?))/gs, (_, code: string | undefined, character: string) =>
     code === undefined ? (ESCAPES[character] ?? character) : String.fromCharCode(Number.parseInt(code, 16))
   )

@@ -18,8 +18,9 @@ export async function readYaml(path: string, text: string, problems: string[]): 
     contents === null || (yaml.isScalar(contents) && contents.value === null)
   const documents = Array.isArray(parsed) ? parsed.filter(each => each.errors.length > 0 || !isEmpty(each)) : []
   const errors = documents.flatMap(document => document.errors)
-  const tabbed = text.split('\n').findIndex(line => /^ *\t\s*[^\s#]/.test(line))
-  if (errors.length > 0 && tabbed >= 0) problems.push(`${path} line ${tabbed + 1} begins with a tab: use spaces`)
+  const tabLineIndex = text.split('\n').findIndex(line => /^ *\t\s*[^\s#]/.test(line))
+  if (errors.length > 0 && tabLineIndex >= 0)
+    problems.push(`${path} line ${tabLineIndex + 1} begins with a tab: use spaces`)
   else
     for (const { message, pos } of errors)
       problems.push(`${path} line ${lines.linePos(pos[0]).line}: ${withoutSource(message)}`)
@@ -33,7 +34,7 @@ export async function readYaml(path: string, text: string, problems: string[]): 
   return new Reader(yaml, { path, lines, problems, document: first }).read()
 }
 
-/** Some messages of the parser end with the text that it has found, which may be a password. */
+/** Removes the source text from the end of a parser message, because that text may be a password. */
 function withoutSource(message: string): string {
   return message.replace(/(: | token[: ]|(?<=escape sequence|tag|handle|directive) ).*$/s, '')
 }
@@ -59,7 +60,7 @@ class Reader {
   readonly #yaml: typeof Yaml
   readonly #source: Source
   readonly #entries: Entry[] = []
-  #aliases = 0
+  #aliasCount = 0
 
   constructor(yaml: typeof Yaml, source: Source) {
     this.#yaml = yaml
@@ -68,26 +69,26 @@ class Reader {
 
   read(): readonly Entry[] {
     const { document, path, problems } = this.#source
-    const root = this.#resolved(document.contents)
-    if (this.#yaml.isMap(root)) this.#map(root, '', 0)
+    const root = this.#resolveAlias(document.contents)
+    if (this.#yaml.isMap(root)) this.#readMap(root, '', 0)
     else problems.push(`${path}: must contain settings, one "name: value" per line`)
     return this.#entries
   }
 
-  #map(map: YAMLMap, prefix: string, depth: number): void {
+  #readMap(map: YAMLMap, prefix: string, depth: number): void {
     for (const pair of map.items as Pair<Node, Node>[]) {
-      const key = this.#resolved(pair.key)
+      const key = this.#resolveAlias(pair.key)
       const name = prefix + (this.#textOf(key, 0) ?? '')
-      const value = this.#resolved(pair.value)
-      const where = this.#where(pair.key)
-      // `#resolved` has already reported the error.
+      const value = this.#resolveAlias(pair.value)
+      const where = this.#locationOf(pair.key)
+      // `#resolveAlias` has already reported the error.
       if (value === undefined) continue
       if (this.#yaml.isMap(value) && value.flow === true && name.endsWith('.password')) {
         this.#source.problems.push(`${name} (${where}) begins with {: put the value in quotes`)
         continue
       }
       if (this.#yaml.isMap(value) && depth < DEPTH_MAX) {
-        this.#map(value, `${name}.`, depth + 1)
+        this.#readMap(value, `${name}.`, depth + 1)
         continue
       }
       const text = this.#textOf(value, 0)
@@ -99,7 +100,7 @@ class Reader {
   /** Returns null if the node has no value. A quoted empty string is a value. */
   #textOf(node: Node, depth: number): string | null {
     if (this.#yaml.isSeq(node) && depth < DEPTH_MAX) {
-      const items = (node.items as Node[]).map(item => this.#textOf(this.#resolved(item), depth + 1))
+      const items = (node.items as Node[]).map(item => this.#textOf(this.#resolveAlias(item), depth + 1))
       return items.includes(null) ? null : items.join(',')
     }
     if (!this.#yaml.isScalar(node) || node.value === null) return null
@@ -114,22 +115,23 @@ class Reader {
     return typeof value === 'number' || typeof value === 'bigint' ? { decimal: String(value) } : {}
   }
 
-  #resolved(node: Node): Node {
+  #resolveAlias(node: Node): Node {
     if (!this.#yaml.isAlias(node)) return node
     const { document, problems } = this.#source
-    if (++this.#aliases > ALIASES_MAX) {
-      if (this.#aliases === ALIASES_MAX + 1) problems.push(`${this.#where(node)}: more than ${ALIASES_MAX} aliases`)
+    if (++this.#aliasCount > ALIASES_MAX) {
+      if (this.#aliasCount === ALIASES_MAX + 1)
+        problems.push(`${this.#locationOf(node)}: more than ${ALIASES_MAX} aliases`)
       return undefined
     }
     const target = node.resolve(document)
     if (target === undefined)
-      problems.push(`${this.#where(node)}: there is no anchor for this alias; quote a value that begins with *`)
+      problems.push(`${this.#locationOf(node)}: there is no anchor for this alias; quote a value that begins with *`)
     return target
   }
 
-  #where(node: Node): string {
+  #locationOf(node: Node): string {
     const { path, lines } = this.#source
-    const at = node?.range?.[0]
-    return at === undefined ? path : `${path} line ${lines.linePos(at).line}`
+    const offset = node?.range?.[0]
+    return offset === undefined ? path : `${path} line ${lines.linePos(offset).line}`
   }
 }

@@ -9,9 +9,9 @@ export interface ReferenceRow {
   readonly kind: SettingKind
   /** The default as it is written in a file, or null if the setting is unset by default. */
   readonly default: string | null
-  /** What is allowed, in words. */
+  /** A description of the allowed values. */
   readonly allowed: string
-  /** Whether it can be changed while the broker runs. */
+  /** Whether the setting can be changed while the broker runs. */
   readonly isDynamic: boolean
   readonly doc: string
   /** The broker settings that provide the default for a topic or group. The first one that is set applies. */

@@ -1,7 +1,7 @@
 // Defines the types of settings, such as number or list, and how each is parsed, checked and formatted.
 import { PatternError, patternOfSetting } from './name-pattern.ts'
 
-/** Types as DescribeConfigs knows them; `enum` is a string there. */
+/** The types that DescribeConfigs reports. It reports `enum` as a string. */
 export type SettingKind = 'boolean' | 'int' | 'long' | 'double' | 'string' | 'list' | 'enum' | 'password'
 
 /** `no`: read at start only. `cluster`: may be changed at run time, for one broker or for all. */
@@ -18,9 +18,9 @@ export interface Setting<T> {
   readonly doc: string
   /** Removes secrets from a rejected value before an error message quotes it. */
   readonly redact?: (text: string) => string
-  /** What is allowed, as the rest of a sentence: 'a whole number from 1 to 10'. */
+  /** A description of the allowed values, such as 'a whole number from 1 to 10'. */
   readonly allowed: string
-  /** Never throws. The problem says what is allowed, not which setting or value it was. */
+  /** Never throws. The error text describes the allowed values, without the setting's name or value. */
   parse(text: string): Parsed<T>
   /** The text that `parse` reads as `value`; null for a value that is not set. */
   format(value: T): string | null
@@ -51,8 +51,8 @@ export function boolean(options: SettingOptions<boolean>): Setting<boolean> {
   return setting('boolean', options, {
     allowed: 'true or false',
     read: text => {
-      const lower = text.toLowerCase()
-      return lower === 'true' || lower === 'false' ? lower === 'true' : null
+      const lowerCaseText = text.toLowerCase()
+      return lowerCaseText === 'true' || lowerCaseText === 'false' ? lowerCaseText === 'true' : null
     },
     format: String
   })
@@ -130,10 +130,10 @@ export function oneOf<const V extends string>(
   })
 }
 
-/** Users write INFO, Gzip and createTime, and no two allowed values differ only in case. */
+/** Ignores case, so that INFO, Gzip and createTime are accepted. No two allowed values differ only in case. */
 function findIgnoringCase<V extends string>(values: readonly V[], text: string): V | undefined {
-  const lower = text.toLowerCase()
-  return values.find(value => value.toLowerCase() === lower)
+  const lowerCaseText = text.toLowerCase()
+  return values.find(value => value.toLowerCase() === lowerCaseText)
 }
 
 /** A comma-separated list setting. */
@@ -193,7 +193,7 @@ export function bound(
   return int({ ...range, doc: `${side} bound for a group's ${groupSetting}.` })
 }
 
-/** Items without the spaces around them; empty ones are dropped. */
+/** Splits a comma-separated list, trims the items and drops empty items. */
 export function splitList(text: string): string[] {
   return text
     .split(',')
@@ -213,16 +213,16 @@ function integerSetting(
 ): Setting<number> {
   const { min, max } = range
   const format = kind === 'long' ? formatLong : String
-  const lowest = min === -LONG_MAX ? '-9223372036854775808' : String(min)
+  const minText = min === -LONG_MAX ? '-9223372036854775808' : String(min)
   const { except } = options
   return setting(kind, options, {
-    allowed: `a whole number from ${lowest} to ${format(max)}${except === undefined ? '' : `, except ${except}`}`,
+    allowed: `a whole number from ${minText} to ${format(max)}${except === undefined ? '' : `, except ${except}`}`,
     read: text => {
       if (!/^[+-]?\d{1,19}$/.test(text)) return null
-      // Compared exactly, so that one above the 64-bit maximum is rejected and not rounded into it.
-      const exact = BigInt(text.replace('+', ''))
-      if (exact > BigInt(format(max)) || exact < BigInt(lowest) || Number(exact) === except) return null
-      return Math.max(Math.min(Number(exact), LONG_MAX), -LONG_MAX)
+      // Compare as BigInt, so that a value just above the 64-bit maximum is rejected instead of rounded.
+      const exactValue = BigInt(text.replace('+', ''))
+      if (exactValue > BigInt(format(max)) || exactValue < BigInt(minText) || Number(exactValue) === except) return null
+      return Math.max(Math.min(Number(exactValue), LONG_MAX), -LONG_MAX)
     },
     format
   })

@@ -8,7 +8,7 @@ export interface ShareGroupSettings {
   readonly heartbeatIntervalMs: number
   readonly lockDurationMs: number
   readonly deliveryCountLimit: number
-  /** Locked records per partition. */
+  /** The maximum number of locked records per partition. */
   readonly locksMax: number
   readonly isReadCommitted: boolean
   readonly isRenewEnabled: boolean
@@ -20,9 +20,9 @@ export interface ShareGroupSettings {
   readonly backoffMaxMs: number
   readonly isKeyOrdered: boolean
   readonly isDelayEnabled: boolean
-  /** Records per partition that wait for a delay or a retry. */
+  /** The maximum number of records per partition that wait for a delay or a retry. */
   readonly waitingMax: number
-  /** Records per partition that wait for an earlier record of their key. */
+  /** The maximum number of records per partition that wait for an earlier record with the same key. */
   readonly blockedMax: number
 }
 

@@ -25,8 +25,8 @@ export async function readFile(path: string, text: string, diagnostics: Diagnost
 
 /** Detects a `.properties` file by its extension, or by a first line such as `node.id=1`. */
 function isProperties(path: string, text: string): boolean {
-  const first = /^[^\S\n]*(?![#!\s]|---).+$/m.exec(text)?.[0] ?? ''
-  return /\.properties$/i.test(path) || /^\s*[\w.-]+\s*=/.test(first)
+  const firstLine = /^[^\S\n]*(?![#!\s]|---).+$/m.exec(text)?.[0] ?? ''
+  return /\.properties$/i.test(path) || /^\s*[\w.-]+\s*=/.test(firstLine)
 }
 
 /** Names the configuration file when no flag does. */
@@ -38,7 +38,7 @@ const DEBUG_VARIABLE = 'STREAMBUS_DEBUG'
 const KAFKA_VARIABLES = 'STREAMBUS_KAFKA_VARIABLES'
 
 /** Variables that begin with STREAMBUS_ but are not settings. */
-const FOREIGN_VARIABLES = [
+const NON_SETTING_VARIABLES = [
   new RegExp(`^(${FILE_VARIABLE}|${DEFAULTS_VARIABLE}|${DEBUG_VARIABLE})$`),
   // The variables of the CLI and of docker/compose.yaml.
   /^STREAMBUS_(APPLY|BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
@@ -46,13 +46,13 @@ const FOREIGN_VARIABLES = [
   /^STREAMBUS_((TEST|BENCH|COMPAT|KAFKA)_|(MINIO|CHROMIUM)$)/
 ]
 
-function isForeign(variable: string, text: string): boolean {
-  return isServiceVariable(variable, text) || FOREIGN_VARIABLES.some(pattern => pattern.test(variable))
+function isNonSettingVariable(variable: string, text: string): boolean {
+  return isServiceVariable(variable, text) || NON_SETTING_VARIABLES.some(pattern => pattern.test(variable))
 }
 
 /** Whether Kubernetes or a Docker link has set the variable for a service, such as `kafka` or `streambus-headless`. */
 export function isServiceVariable(variable: string, text: string): boolean {
-  // STREAMBUS_PORT=tcp://10.0.0.1:9092 is Kubernetes too; STREAMBUS_PORT=9092 is a mistake.
+  // Kubernetes also sets STREAMBUS_PORT=tcp://10.0.0.1:9092, whereas STREAMBUS_PORT=9092 is a user's mistake.
   if (variable.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(text)) return true
   return /_SERVICE_(HOST|PORT)(_|$)|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(variable)
 }
@@ -68,7 +68,7 @@ export function readsKafkaVariables(environment: Environment, problems: string[]
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Broker security settings as Kafka's images take them. Clients have no variables of these names. */
+/** The broker security variables of Kafka's images. No client uses these variable names. */
 const KAFKA_SECURITY_NAME =
   /^(AUTHORIZER_CLASS_NAME|SSL_CLIENT_AUTH|SASL_ENABLED_MECHANISMS|LISTENER_NAME_\w+_(?:SSL|SASL)_\w+)$/
 
@@ -100,24 +100,26 @@ export function readEnvironment(
       const remedy = `set ${KAFKA_VARIABLES}=true, or rename it to ${environmentName(securityName)}`
       diagnostics.problems.push(`environment variable ${variable} is ignored: ${remedy}`)
     }
-    if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue
-    const rest = variable.slice(environmentName('').length)
-    const name = names.get(variable) ?? listenerSettingOf(rest, listeners) ?? rest.toLowerCase().replaceAll('_', '.')
+    if (text === undefined || !variable.startsWith(environmentName('')) || isNonSettingVariable(variable, text))
+      continue
+    const suffix = variable.slice(environmentName('').length)
+    const name =
+      names.get(variable) ?? listenerSettingOf(suffix, listeners) ?? suffix.toLowerCase().replaceAll('_', '.')
     entries.push({ name, text: withoutQuotes(text), where: `environment variable ${variable}` })
   }
   const unknown = ({ where }: Entry): string => {
     const variable = where.slice(where.lastIndexOf(' ') + 1)
     return `${where} is not a setting${didYouMean(variable, names.keys())}`
   }
-  const sorted = classifyEntries(entries, { allowsDuplicates: true, unknown }, diagnostics)
+  const settings = classifyEntries(entries, { allowsDuplicates: true, unknown }, diagnostics)
   const debug = debugLevel(environment[DEBUG_VARIABLE] ?? '', diagnostics.problems)
-  return debug === null ? sorted : { ...sorted, rawValues: new Map([...sorted.rawValues, ['log.level', debug]]) }
+  return debug === null ? settings : { ...settings, rawValues: new Map([...settings.rawValues, ['log.level', debug]]) }
 }
 
 function debugLevel(text: string, problems: string[]): { readonly text: string; readonly where: string } | null {
-  const lower = withoutQuotes(text).trim().toLowerCase()
-  if (lower === 'true' || lower === '1') return { text: 'debug', where: `environment variable ${DEBUG_VARIABLE}` }
-  if (lower !== 'false' && lower !== '0' && lower !== '') {
+  const value = withoutQuotes(text).trim().toLowerCase()
+  if (value === 'true' || value === '1') return { text: 'debug', where: `environment variable ${DEBUG_VARIABLE}` }
+  if (value !== 'false' && value !== '0' && value !== '') {
     problems.push(`environment variable ${DEBUG_VARIABLE} is "${text}": must be true (log.level=debug) or false`)
   }
   return null

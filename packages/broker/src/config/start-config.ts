@@ -16,7 +16,7 @@ export interface StartInput {
   readonly readFile: (path: string) => Uint8Array
 }
 
-/** Throws ConfigErrors with everything that is wrong. */
+/** Throws ConfigErrors, which lists all configuration errors. */
 export function startConfig(input: StartInput): Promise<Config> {
   const { configFile, flags = {}, environment, readFile, willHaveClusterCa = false } = input
   const variable = (name: string): string => withoutQuotes(environment[name] ?? '').trim()
@@ -25,10 +25,10 @@ export function startConfig(input: StartInput): Promise<Config> {
   const defaults = read(variable(DEFAULTS_VARIABLE), DEFAULTS_VARIABLE)
   // Outside the image these paths may belong to a Kafka installation on the same machine.
   const isImage = defaults !== undefined && readsKafkaVariables(environment)
-  const mounted = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
+  const readMountedFile = () => (isImage ? read(mountedProperties(readFile), 'the mounted file') : undefined)
   const file =
     configFile === undefined
-      ? (read(variable(FILE_VARIABLE), FILE_VARIABLE) ?? mounted())
+      ? (read(variable(FILE_VARIABLE), FILE_VARIABLE) ?? readMountedFile())
       : read(configFile.trim(), '--config')
   if (configFile !== undefined && file === undefined)
     throw new ConfigErrors(['--config is empty: specify the path of a file'])

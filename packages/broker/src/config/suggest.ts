@@ -1,23 +1,23 @@
 // Suggests the most similar known name when a setting is misspelt.
-const DISTANCE_MAX_SHARE = 0.34
+const DISTANCE_RATIO_MAX = 0.34
 
 /** Returns a hint such as ' (did you mean log.retention.ms?)', or '' if no known name is similar. */
-export function didYouMean(unknown: string, known: Iterable<string>): string {
-  const plain = plainName(unknown)
-  let nearest = ''
-  let distanceMin = Math.floor(unknown.length * DISTANCE_MAX_SHARE) + 1
-  for (const name of known) {
-    const distance = editDistance(plain, plainName(name), distanceMin)
+export function didYouMean(unknownName: string, knownNames: Iterable<string>): string {
+  const normalizedName = normalizeName(unknownName)
+  let nearestName = ''
+  let distanceMin = Math.floor(unknownName.length * DISTANCE_RATIO_MAX) + 1
+  for (const name of knownNames) {
+    const distance = editDistance(normalizedName, normalizeName(name), distanceMin)
     if (distance < distanceMin) {
       distanceMin = distance
-      nearest = name
+      nearestName = name
     }
   }
-  return nearest === '' ? '' : ` (did you mean ${nearest}?)`
+  return nearestName === '' ? '' : ` (did you mean ${nearestName}?)`
 }
 
 /** Normalizes `LOG_DIRS`, `log-dirs` and `logDirs` to `log.dirs`. */
-function plainName(name: string): string {
+function normalizeName(name: string): string {
   return name
     .replace(/([a-z])([A-Z])/g, '$1.$2')
     .replace(/[_-]/g, '.')
@@ -29,12 +29,12 @@ export function editDistance(a: string, b: string, limit: number): number {
   if (Math.abs(a.length - b.length) >= limit) return limit
   let row = Array.from({ length: b.length + 1 }, (_, column) => column)
   for (let i = 1; i <= a.length; i++) {
-    const next = [i]
+    const nextRow = [i]
     for (let j = 1; j <= b.length; j++) {
-      const replaced = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(replaced, (row[j] as number) + 1, (next[j - 1] as number) + 1))
+      const substitutionCost = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1)
+      nextRow.push(Math.min(substitutionCost, (row[j] as number) + 1, (nextRow[j - 1] as number) + 1))
     }
-    row = next
+    row = nextRow
   }
   return Math.min(row[b.length] as number, limit)
 }

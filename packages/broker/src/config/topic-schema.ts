@@ -17,14 +17,14 @@ export interface TopicSetting<T> {
   readonly ancestors: readonly Ancestor[]
 }
 
-const THROTTLED = {
+const THROTTLED_REPLICAS_OPTIONS = {
   default: [],
   item: /^(\*|\d+:\d+)$/,
   allowed: '* or a comma-separated list of partition:broker'
 } as const
 const MESSAGE_FORMAT_DOC = 'No effect: records are always stored and served in format v2.'
 
-const SCHEMAS = {
+const SCHEMA_VALIDATION_OPTIONS = {
   values: ['none', 'id', 'payload'],
   default: 'none'
 } as const
@@ -34,11 +34,11 @@ const SCHEMAS = {
  * Those without an effect are stored and described too.
  */
 export const TOPIC_SETTINGS = {
-  'cleanup.policy': from('log.cleanup.policy'),
-  'compression.gzip.level': from('compression.gzip.level'),
-  'compression.lz4.level': from('compression.lz4.level'),
-  'compression.type': from('compression.type'),
-  'compression.zstd.level': from('compression.zstd.level'),
+  'cleanup.policy': inheritFrom('log.cleanup.policy'),
+  'compression.gzip.level': inheritFrom('compression.gzip.level'),
+  'compression.lz4.level': inheritFrom('compression.lz4.level'),
+  'compression.type': inheritFrom('compression.type'),
+  'compression.zstd.level': inheritFrom('compression.zstd.level'),
   'confluent.key.schema.validation': topicOnly(
     boolean({ default: false, doc: "Confluent's name for streambus.key.schema.validation=id." })
   ),
@@ -48,38 +48,38 @@ export const TOPIC_SETTINGS = {
       doc: "Confluent's name for streambus.value.schema.validation=id."
     })
   ),
-  'delete.retention.ms': from('log.cleaner.delete.retention.ms'),
+  'delete.retention.ms': inheritFrom('log.cleaner.delete.retention.ms'),
   'errors.deadletterqueue.group.enable': topicOnly(
     boolean({ default: false, doc: 'Whether share groups may use this topic as their dead-letter topic.' })
   ),
-  'file.delete.delay.ms': from('log.segment.delete.delay.ms'),
-  'flush.messages': from('log.flush.interval.messages'),
-  'flush.ms': from('log.flush.interval.ms'),
-  'flush.policy': from('log.flush.policy'),
+  'file.delete.delay.ms': inheritFrom('log.segment.delete.delay.ms'),
+  'flush.messages': inheritFrom('log.flush.interval.messages'),
+  'flush.ms': inheritFrom('log.flush.interval.ms'),
+  'flush.policy': inheritFrom('log.flush.policy'),
   'follower.replication.throttled.replicas': topicOnly(
     list({
-      ...THROTTLED,
+      ...THROTTLED_REPLICAS_OPTIONS,
       doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
     })
   ),
-  'index.interval.bytes': from('log.index.interval.bytes'),
+  'index.interval.bytes': inheritFrom('log.index.interval.bytes'),
   'leader.replication.throttled.replicas': topicOnly(
     list({
-      ...THROTTLED,
+      ...THROTTLED_REPLICAS_OPTIONS,
       doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
     })
   ),
-  'local.retention.bytes': from('log.local.retention.bytes'),
-  'local.retention.ms': from('log.local.retention.ms'),
-  'max.compaction.lag.ms': from('log.cleaner.max.compaction.lag.ms'),
-  'max.message.bytes': from('message.max.bytes'),
-  'message.timestamp.after.max.ms': from('log.message.timestamp.after.max.ms'),
-  'message.timestamp.before.max.ms': from('log.message.timestamp.before.max.ms'),
-  'message.timestamp.type': from('log.message.timestamp.type'),
-  'min.cleanable.dirty.ratio': from('log.cleaner.min.cleanable.ratio'),
-  'min.compaction.lag.ms': from('log.cleaner.min.compaction.lag.ms'),
-  'min.insync.replicas': from('min.insync.replicas'),
-  preallocate: from('log.preallocate'),
+  'local.retention.bytes': inheritFrom('log.local.retention.bytes'),
+  'local.retention.ms': inheritFrom('log.local.retention.ms'),
+  'max.compaction.lag.ms': inheritFrom('log.cleaner.max.compaction.lag.ms'),
+  'max.message.bytes': inheritFrom('message.max.bytes'),
+  'message.timestamp.after.max.ms': inheritFrom('log.message.timestamp.after.max.ms'),
+  'message.timestamp.before.max.ms': inheritFrom('log.message.timestamp.before.max.ms'),
+  'message.timestamp.type': inheritFrom('log.message.timestamp.type'),
+  'min.cleanable.dirty.ratio': inheritFrom('log.cleaner.min.cleanable.ratio'),
+  'min.compaction.lag.ms': inheritFrom('log.cleaner.min.compaction.lag.ms'),
+  'min.insync.replicas': inheritFrom('min.insync.replicas'),
+  preallocate: inheritFrom('log.preallocate'),
   'remote.copy.lag.bytes': topicOnly(
     long({
       default: -1,
@@ -109,8 +109,8 @@ export const TOPIC_SETTINGS = {
       doc: 'Uploads closed segments to remote.storage.url, so that local.retention.* can delete them from the disks. A tiered topic is never compacted.'
     })
   ),
-  'retention.bytes': from('log.retention.bytes'),
-  'retention.ms': fromFirst<number>(
+  'retention.bytes': inheritFrom('log.retention.bytes'),
+  'retention.ms': inheritFromFirst<number>(
     { ...SETTINGS['log.retention.ms'], doc: 'How long records are retained. -1: no limit.' },
     [
       { name: 'log.retention.ms', unitMs: 1 },
@@ -118,9 +118,9 @@ export const TOPIC_SETTINGS = {
       { name: 'log.retention.hours', unitMs: HOUR_MS }
     ]
   ),
-  'segment.bytes': from('log.segment.bytes'),
-  'segment.index.bytes': from('log.index.size.max.bytes'),
-  'segment.jitter.ms': fromFirst<number>(
+  'segment.bytes': inheritFrom('log.segment.bytes'),
+  'segment.index.bytes': inheritFrom('log.index.size.max.bytes'),
+  'segment.jitter.ms': inheritFromFirst<number>(
     {
       ...SETTINGS['log.roll.jitter.ms'],
       doc: 'Maximum random jitter subtracted from segment.ms, so that logs do not all roll at once.'
@@ -130,7 +130,7 @@ export const TOPIC_SETTINGS = {
       { name: 'log.roll.jitter.hours', unitMs: HOUR_MS }
     ]
   ),
-  'segment.ms': fromFirst<number>(
+  'segment.ms': inheritFromFirst<number>(
     {
       ...SETTINGS['log.roll.ms'],
       doc: 'Age at which a log rolls a new segment. A topic that does not set it rolls at a quarter of its retention.ms if that is shorter.'
@@ -142,17 +142,17 @@ export const TOPIC_SETTINGS = {
   ),
   'streambus.key.schema.validation': topicOnly(
     oneOf({
-      ...SCHEMAS,
+      ...SCHEMA_VALIDATION_OPTIONS,
       doc: 'Schema validation of record keys against the subject TOPIC-key, with the modes of streambus.value.schema.validation.'
     })
   ),
   'streambus.value.schema.validation': topicOnly(
     oneOf({
-      ...SCHEMAS,
+      ...SCHEMA_VALIDATION_OPTIONS,
       doc: 'Schema validation of record values. id: reject a value without a schema id of the subject TOPIC-value. payload: also reject a value that does not match that schema.'
     })
   ),
-  'unclean.leader.election.enable': from('unclean.leader.election.enable')
+  'unclean.leader.election.enable': inheritFrom('unclean.leader.election.enable')
 } as const
 
 /**
@@ -190,21 +190,21 @@ export function inherited(name: TopicSettingName, broker: ConfigValues): unknown
   const { setting, ancestors } = TOPIC_SETTINGS[name]
   for (const ancestor of ancestors) {
     const value = broker[ancestor.name]
-    if (value !== null) return inUnit(value, ancestor.unitMs)
+    if (value !== null) return toMilliseconds(value, ancestor.unitMs)
   }
   return setting.default
 }
 
 /** −1, "no limit", is the same in every unit. */
-function inUnit(value: unknown, unitMs: number): unknown {
+function toMilliseconds(value: unknown, unitMs: number): unknown {
   return unitMs === 1 || typeof value !== 'number' || value < 0 ? value : value * unitMs
 }
 
-function from<Name extends SettingName>(name: Name): TopicSetting<ConfigValues[Name]> {
+function inheritFrom<Name extends SettingName>(name: Name): TopicSetting<ConfigValues[Name]> {
   return { setting: SETTINGS[name] as unknown as Setting<ConfigValues[Name]>, ancestors: [{ name, unitMs: 1 }] }
 }
 
-function fromFirst<T>(base: Setting<T | null>, ancestors: readonly Ancestor[]): TopicSetting<T> {
+function inheritFromFirst<T>(base: Setting<T | null>, ancestors: readonly Ancestor[]): TopicSetting<T> {
   return { setting: base as Setting<T>, ancestors }
 }
 

@@ -3,12 +3,12 @@ import { type RetentionLimits, shorterLimit } from '@streambus/storage-log'
 import type { TopicValues } from './topic-schema.ts'
 
 const NO_LIMIT = -1
-const AS_TOTAL = -2
+const USE_TOTAL_RETENTION = -2
 
 type Unit = 'ms' | 'bytes'
 
 export interface Tiering {
-  /** The retention of uploaded segments on the disks; never longer than the total one. */
+  /** The local retention of uploaded segments. It never exceeds the total retention. */
   readonly local: RetentionLimits
   /** A closed segment is due for upload when it reaches either lag. Infinity: that lag does not apply. */
   readonly copyLagMs: number
@@ -30,8 +30,8 @@ export function tieringOf(values: TopicValues): Tiering | null {
 export function tieringProblem(values: TopicValues, before: TopicValues | null): string | null {
   if (!values['remote.storage.enable']) {
     if (before?.['remote.storage.enable'] !== true || values['remote.log.delete.on.disable']) return null
-    const keep = 'To keep them and stop uploading, set remote.log.copy.disable=true instead'
-    return `disabling remote.storage.enable deletes the remote segments: set remote.log.delete.on.disable=true. ${keep}`
+    const hint = 'To keep them and stop uploading, set remote.log.copy.disable=true instead'
+    return `disabling remote.storage.enable deletes the remote segments: set remote.log.delete.on.disable=true. ${hint}`
   }
   if (values['cleanup.policy'].includes('compact')) {
     return 'a compacted topic cannot be tiered: set cleanup.policy=delete, or remote.storage.enable=false'
@@ -42,11 +42,12 @@ export function tieringProblem(values: TopicValues, before: TopicValues | null):
 function limitProblem(values: TopicValues, unit: Unit): string | null {
   const total = values[`retention.${unit}`]
   const local = values[`local.retention.${unit}`]
-  if (local !== AS_TOTAL && local !== total) {
-    const current = `local.retention.${unit} is ${local}`
-    if (shorterLimit(local, total) !== local) return `${current}: must be at most retention.${unit}, ${total}, or -2`
+  if (local !== USE_TOTAL_RETENTION && local !== total) {
+    const messagePrefix = `local.retention.${unit} is ${local}`
+    if (shorterLimit(local, total) !== local)
+      return `${messagePrefix}: must be at most retention.${unit}, ${total}, or -2`
     if (values['remote.log.copy.disable'])
-      return `${current}: with remote.log.copy.disable=true it must equal retention.${unit}, ${total}, or be -2`
+      return `${messagePrefix}: with remote.log.copy.disable=true it must equal retention.${unit}, ${total}, or be -2`
   }
   const lag = values[`remote.copy.lag.${unit}`]
   const limit = localLimit(values, unit)

@@ -31,7 +31,7 @@ export interface TopicSettings {
   readonly minInsyncReplicas: number | null
   /** False if cleanup.policy lacks delete, so that retention removes nothing. */
   readonly retentionDeletes: boolean
-  /** Null: no segments are uploaded, and `log` has the local retention. Otherwise it has the total one. */
+  /** Null if no segments are uploaded. With tiering, the retention in `log` covers local and remote segments. */
   readonly tiering: Tiering | null
   /** Tiering is disabled, and the remote segments are to be deleted. */
   readonly deletesRemote: boolean
@@ -84,18 +84,22 @@ export function validateTopicConfigs(configs: ReadonlyMap<string, string>): read
 export function topicConfigProblem(name: string, text: string): string | null {
   const setting = isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : IGNORED_TOPIC_SETTINGS.get(name)
   if (setting === undefined) {
-    const descendant = TOPIC_SETTING_NAMES.find(own => inheritsFrom(own, name))
+    const topicEquivalent = TOPIC_SETTING_NAMES.find(topicSetting => inheritsFrom(topicSetting, name))
     const hint =
-      descendant === undefined ? didYouMean(name, TOPIC_SETTING_NAMES) : `: the topic setting is ${descendant}`
+      topicEquivalent === undefined
+        ? didYouMean(name, TOPIC_SETTING_NAMES)
+        : `: the topic setting is ${topicEquivalent}`
     return `${name} is not a topic setting${hint}`
   }
   const parsed = setting.parse(text)
   return 'problem' in parsed ? `${name} is "${text}": must be ${parsed.problem}` : null
 }
 
-/** Whether the broker setting `name`, with or without its `log.` prefix, is the default of the topic setting `own`. */
-function inheritsFrom(own: TopicSettingName, name: string): boolean {
-  return TOPIC_SETTINGS[own].ancestors.some(ancestor => ancestor.name === name || ancestor.name === `log.${name}`)
+/** Whether the broker setting `name`, with or without its `log.` prefix, provides the default of `topicSetting`. */
+function inheritsFrom(topicSetting: TopicSettingName, name: string): boolean {
+  return TOPIC_SETTINGS[topicSetting].ancestors.some(
+    ancestor => ancestor.name === name || ancestor.name === `log.${name}`
+  )
 }
 
 /** Resolves every topic setting from the overrides and `broker`. An override that cannot be parsed is ignored. */
@@ -168,8 +172,8 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
 
 function schemaRules(values: TopicValues): SchemaRules | null {
   const rule = (field: 'key' | 'value'): SchemaRule => {
-    const own = values[`streambus.${field}.schema.validation`]
-    return own === 'none' && values[`confluent.${field}.schema.validation`] ? 'id' : own
+    const configuredRule = values[`streambus.${field}.schema.validation`]
+    return configuredRule === 'none' && values[`confluent.${field}.schema.validation`] ? 'id' : configuredRule
   }
   const rules = { key: rule('key'), value: rule('value') }
   return rules.key === 'none' && rules.value === 'none' ? null : rules
@@ -183,16 +187,16 @@ function isOverridden(name: string, configs: ReadonlyMap<string, string>): boole
 
 /** Checks the constraints between settings, like Kafka's LogConfig.validate. */
 function checkCombinations(configs: ReadonlyMap<string, string>, problems: TopicConfigProblem[]): void {
-  const number = (name: string): number => Number(configs.get(name) ?? Number.NaN)
-  const [lagMin, lagMax] = [number('min.compaction.lag.ms'), number('max.compaction.lag.ms')]
+  const numericValue = (name: string): number => Number(configs.get(name) ?? Number.NaN)
+  const [lagMin, lagMax] = [numericValue('min.compaction.lag.ms'), numericValue('max.compaction.lag.ms')]
   if (lagMin > lagMax) {
     const message = `min.compaction.lag.ms is ${lagMin}: must be at most max.compaction.lag.ms, ${lagMax}`
     problems.push({ name: 'min.compaction.lag.ms', message })
   }
-  // Ignoring a limit would admit records that Kafka rejects, unless the settings that replaced it are there.
-  const difference = 'message.timestamp.difference.max.ms'
-  const successors = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
-  if (number(difference) < LONG_MAX && !successors.every(name => configs.has(name))) {
-    problems.push({ name: difference, message: `${difference} is not enforced: set ${successors.join(' and ')}` })
+  // Ignoring this legacy limit would accept records that Kafka rejects, unless both of its replacements are set.
+  const legacyName = 'message.timestamp.difference.max.ms'
+  const replacements = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
+  if (numericValue(legacyName) < LONG_MAX && !replacements.every(name => configs.has(name))) {
+    problems.push({ name: legacyName, message: `${legacyName} is not enforced: set ${replacements.join(' and ')}` })
   }
 }

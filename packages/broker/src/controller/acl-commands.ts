@@ -14,15 +14,15 @@ export function createAcls(controller: Commands, rules: readonly (AclRule | ApiE
     'alter_acls',
     () => {
       const { acls } = controller.image
-      const added = new Map<string, AclRule>()
+      const newAcls = new Map<string, AclRule>()
       const results = rules.map((rule): ApiError => {
         if ('errorCode' in rule) return rule
         const problem = ruleProblem(rule)
         if (problem !== null) return apiError('INVALID_REQUEST', problem)
-        if (!acls.has(rule)) added.set(ruleKey(rule), rule)
+        if (!acls.has(rule)) newAcls.set(ruleKey(rule), rule)
         return NO_ERROR
       })
-      return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), respond: () => results }
+      return { records: Array.from(newAcls.values(), rule => ({ type: 'acl', rule })), respond: () => results }
     },
     rejection => rules.map(() => rejection)
   )
@@ -36,12 +36,12 @@ export function deleteAcls(
   return controller.execute(
     'alter_acls',
     () => {
-      const all = [...controller.image.acls.all()]
+      const allAcls = [...controller.image.acls.all()]
       const results = filters.map((filter): DeletedAcls => {
-        return typeof filter === 'function' ? { ...NO_ERROR, rules: all.filter(filter) } : { ...filter, rules: [] }
+        return typeof filter === 'function' ? { ...NO_ERROR, rules: allAcls.filter(filter) } : { ...filter, rules: [] }
       })
-      const removed = new Set(results.flatMap(({ rules }) => rules))
-      return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), respond: () => results }
+      const removedAcls = new Set(results.flatMap(({ rules }) => rules))
+      return { records: Array.from(removedAcls, rule => ({ type: 'acl-removed', rule })), respond: () => results }
     },
     rejection => filters.map(() => ({ ...rejection, rules: [] }))
   )

@@ -21,7 +21,7 @@ export interface IsrChangeRequest {
   readonly isr: readonly number[]
   /** An earlier attempt got no response, and may still arrive. */
   readonly isRetry?: boolean
-  /** The leader cannot serve the partition, and asks for another one. It stays eligible. */
+  /** The leader cannot serve the partition, and requests a leader election. It remains an eligible leader replica. */
   readonly isYielding?: boolean
   /** The leader's effective `min.insync.replicas`. Its configuration file may differ from the controller's. */
   readonly minInSync?: number
@@ -34,9 +34,9 @@ export function alterPartition(
   context: ElectionContext
 ): PartitionImage | ErrorName {
   const { nodeId, leaderEpoch, partitionEpoch, isr } = proposal
-  const isAhead = leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch
+  const hasNewerEpoch = leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch
   // A broker with newer epochs than this controller's has contacted a deposed controller.
-  if (isAhead) return 'NOT_CONTROLLER'
+  if (hasNewerEpoch) return 'NOT_CONTROLLER'
   if (leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if (!isr.includes(nodeId)) return resign(partition, proposal, context)
   if (nodeId !== partition.leader) return 'INVALID_REQUEST'
@@ -73,22 +73,22 @@ function resign(
   const isr = partition.isr.filter(id => id !== nodeId)
   if (!partition.replicas.includes(nodeId) || String(proposedIsr) !== String(isr)) return 'INVALID_REQUEST'
   const eligible = (partition.eligible ?? []).filter(id => id !== nodeId)
-  const available = isr.filter(id => context.isAvailable(id))
+  const availableIsr = isr.filter(id => context.isAvailable(id))
   const leader = isr.includes(partition.leader)
     ? partition.leader
-    : chooseLeader(partition.replicas, available, context)
-  const resigned =
+    : chooseLeader(partition.replicas, availableIsr, context)
+  const afterResignation =
     leader === undefined
       ? withEligibleLeader(partition, eligible, context)
       : withChange(partition, { leader, isr, eligible })
-  if (resigned === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
-  const next = moveLeaderOffFullDisk(resigned, context)
+  if (afterResignation === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
+  const next = moveLeaderOffFullDisk(afterResignation, context)
   // Bump the epoch even if the replica was outside the ISR, so that its leader's in-flight proposal cannot add it.
   const { partitionEpoch: lastEpoch } = partition
   return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, context)
 }
 
-/** Without log comparison, a corrupt replica can become the only ISR member. An eligible one replaces it. */
+/** If elections do not compare logs, a corrupt replica can become the only ISR member. An ELR member replaces it. */
 function withEligibleLeader(
   partition: PartitionImage,
   eligible: readonly number[],

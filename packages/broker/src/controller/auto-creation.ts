@@ -4,7 +4,7 @@ import { nameProblem } from '../metadata/topic-names.ts'
 
 /** A token bucket, so that a faulty client cannot fill the broker with topics. */
 const BURST_MAX = 1_000
-const PER_SECOND = 100
+const TOPICS_PER_SECOND = 100
 
 export interface AutoCreationOptions {
   readonly exists: (name: string) => boolean
@@ -16,13 +16,13 @@ export interface AutoCreationOptions {
 /** Concurrent requests for the same name share one creation. */
 export class AutoCreation {
   readonly #options: AutoCreationOptions
-  readonly #inFlight = new Map<string, Promise<number>>()
-  #allowance = BURST_MAX
-  #lastMs: number
+  readonly #pendingCreations = new Map<string, Promise<number>>()
+  #tokens = BURST_MAX
+  #lastRefillMs: number
 
   constructor(options: AutoCreationOptions) {
     this.#options = options
-    this.#lastMs = options.monotonicMs()
+    this.#lastRefillMs = options.monotonicMs()
   }
 
   /**
@@ -31,19 +31,19 @@ export class AutoCreation {
    */
   async ensure(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
     const errors = new Map<string, number>()
-    const waits = new Map<string, Promise<number>>()
-    const requested: string[] = []
+    const creations = new Map<string, Promise<number>>()
+    const missingTopics: string[] = []
     for (const name of new Set(names)) {
-      const inFlight = this.#inFlight.get(name)
+      const pendingCreation = this.#pendingCreations.get(name)
       if (nameProblem(name) !== null) errors.set(name, Errors.INVALID_TOPIC_EXCEPTION.code)
-      else if (inFlight !== undefined) waits.set(name, inFlight)
-      else if (!this.#options.exists(name)) requested.push(name)
+      else if (pendingCreation !== undefined) creations.set(name, pendingCreation)
+      else if (!this.#options.exists(name)) missingTopics.push(name)
     }
-    const allowedCount = this.#take(requested.length)
-    for (const name of requested.slice(allowedCount)) errors.set(name, Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
-    for (const [name, creation] of this.#create(requested.slice(0, allowedCount))) waits.set(name, creation)
+    const allowedCount = this.#takeTokens(missingTopics.length)
+    for (const name of missingTopics.slice(allowedCount)) errors.set(name, Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
+    for (const [name, creation] of this.#create(missingTopics.slice(0, allowedCount))) creations.set(name, creation)
     await Promise.all(
-      [...waits].map(async ([name, creation]) => {
+      [...creations].map(async ([name, creation]) => {
         const errorCode = await creation
         const exists = errorCode === Errors.NONE.code || errorCode === Errors.TOPIC_ALREADY_EXISTS.code
         if (!exists) errors.set(name, errorCode)
@@ -59,7 +59,7 @@ export class AutoCreation {
     const results = this.#options.create(names)
     for (const [i, name] of names.entries()) {
       const creation = this.#errorCodeOf(name, results, i)
-      this.#inFlight.set(name, creation)
+      this.#pendingCreations.set(name, creation)
       creations.set(name, creation)
     }
     return creations
@@ -69,17 +69,17 @@ export class AutoCreation {
     try {
       return (await results)[index] as number
     } finally {
-      this.#inFlight.delete(name)
+      this.#pendingCreations.delete(name)
     }
   }
 
   /** Takes up to `count` tokens and returns how many it got. */
-  #take(count: number): number {
+  #takeTokens(count: number): number {
     const nowMs = this.#options.monotonicMs()
-    this.#allowance = Math.min(this.#allowance + ((nowMs - this.#lastMs) * PER_SECOND) / 1_000, BURST_MAX)
-    this.#lastMs = nowMs
-    const taken = Math.min(count, Math.floor(this.#allowance))
-    this.#allowance -= taken
-    return taken
+    this.#tokens = Math.min(this.#tokens + ((nowMs - this.#lastRefillMs) * TOPICS_PER_SECOND) / 1_000, BURST_MAX)
+    this.#lastRefillMs = nowMs
+    const tokenCount = Math.min(count, Math.floor(this.#tokens))
+    this.#tokens -= tokenCount
+    return tokenCount
   }
 }

@@ -16,7 +16,7 @@ export type ElectionRules = (topic: TopicImage) => ElectionRule
 export interface Registration extends BrokerInfo {
   /** The broker had a clean shutdown. */
   readonly isClean: boolean
-  /** The ids of its current log directories. Default: unchanged. */
+  /** The ids of the broker's current log directories. Default: unchanged. */
   readonly directoryIds?: readonly string[]
 }
 
@@ -32,13 +32,13 @@ export function registerBroker(
   const { directoryIds, ...broker } = registration
   const { nodeId, isClean } = broker
   const epoch = image.lastBrokerEpoch + 1
-  const isSoleBroker = [...image.brokers.keys()].every(other => other === nodeId)
+  const isSoleBroker = [...image.brokers.keys()].every(brokerId => brokerId === nodeId)
   if (isSoleBroker) return [{ type: 'broker', ...broker, epoch }]
-  const fenced = { nodeId, isFenced: true, isStopping: false }
+  const fencedState = { nodeId, isFenced: true, isStopping: false }
   // The elections below handle an unclean restart.
-  const registered: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
-  const change = { ...fenced, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
-  return [registered, ...applyBrokerRegistrationChange(image, change, rules)]
+  const brokerRecord: MetadataRecord = { type: 'broker', ...broker, epoch, isClean: true }
+  const change = { ...fencedState, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
+  return [brokerRecord, ...applyBrokerRegistrationChange(image, change, rules)]
 }
 
 export interface BrokerChange extends BrokerState {
@@ -61,17 +61,18 @@ export function applyBrokerRegistrationChange(
   rules: ElectionRules
 ): MetadataRecord[] {
   const { nodeId, isFenced, isStopping, isUncleanShutdown = false, directoryIds } = change
-  const isAvailable = (other: number): boolean => {
-    const state = other === nodeId ? change : image.brokers.get(other)
+  const isAvailable = (brokerId: number): boolean => {
+    const state = brokerId === nodeId ? change : image.brokers.get(brokerId)
     return state !== undefined && !state.isFenced && !state.isStopping
   }
   const { isFull = image.brokers.get(nodeId)?.isFull === true } = change
-  const hasSpace = (other: number): boolean => !(other === nodeId ? isFull : image.brokers.get(other)?.isFull === true)
+  const hasSpace = (brokerId: number): boolean =>
+    !(brokerId === nodeId ? isFull : image.brokers.get(brokerId)?.isFull === true)
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
-  // A broker that shuts down may take the quorum with it, and then no leader could remove it from the ELR.
-  // A last ISR member may have failed too, unnoticed, and then one lost disk would leave no eligible replica.
+  // A broker's shutdown may cost the quorum its majority, and then no leader could remove that broker from the ELR. If
+  // only one ISR member remains, it may have failed undetected, and one lost disk would leave no eligible replica.
   const isReleased = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
   for (const topic of image.topics()) {
@@ -95,15 +96,18 @@ export function applyBrokerRegistrationChange(
  */
 function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds: readonly string[]): PartitionImage {
   const { replicas, directories = [], leader } = partition
-  const at = replicas.indexOf(nodeId)
-  const directory = directories[at] ?? ''
+  const replicaIndex = replicas.indexOf(nodeId)
+  const directory = directories[replicaIndex] ?? ''
   if (directory === '' || directoryIds.includes(directory)) return partition
-  const isr = partition.isr.filter(other => other !== nodeId)
-  const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
+  const isr = partition.isr.filter(brokerId => brokerId !== nodeId)
+  const eligible = partition.eligible?.filter(brokerId => brokerId !== nodeId) ?? []
   if (isr.length + eligible.length === 0) return partition
   mark('a replica has lost its log directory')
-  const rest = withChange(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
-  return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
+  const updatedPartition = withChange(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
+  return {
+    ...updatedPartition,
+    directories: replicas.map((_, i) => (i === replicaIndex ? '' : (directories[i] ?? '')))
+  }
 }
 
 /** Marks an eligible replica as unverified. The metadata records this, because the broker's own disk is in doubt. */
@@ -114,7 +118,7 @@ function withUnverified(partition: PartitionImage, nodeId: number): PartitionIma
 
 /** Removes a replica from the ELR, so that it must catch up before it can lead. The last complete replica stays. */
 function withoutEligible(partition: PartitionImage, nodeId: number): PartitionImage {
-  const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
+  const eligible = partition.eligible?.filter(brokerId => brokerId !== nodeId) ?? []
   return eligible.length + partition.isr.length === 0 ? partition : withChange(partition, { eligible })
 }
 

@@ -12,7 +12,7 @@ import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metad
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import type { QuorumNetwork } from './quorum/quorum-network.ts'
 
-/** An election takes less than this, and a connection may close while both brokers are alive. */
+/** How long a lost connection suggests a failover. It exceeds an election, but ends because the peer may be alive. */
 const FAILOVER_WAIT_MS = 500
 
 /** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
@@ -25,7 +25,7 @@ export interface LocalMetadata {
   readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
 }
 
-/** What the membership components of one broker share. */
+/** The state and services that a broker's membership components share. */
 export interface MemberContext extends LocalMetadata {
   readonly clock: Clock
   readonly nodeId: number
@@ -35,17 +35,17 @@ export interface MemberContext extends LocalMetadata {
   readonly sessionTimeoutMs: () => number
 }
 
-/** The controller's round trips to one unfenced broker. */
-interface Probes {
+/** The state of the controller's liveness probes (RPC round trips) to one unfenced broker. */
+interface ProbeState {
   nextMs: number
-  /** When the first probe since the last response was sent, and how many have failed since; null: none is open. */
+  /** The send time of the first probe since the last response, and the failures since. Null if none is pending. */
   pending: { readonly sinceMs: number; failedCount: number } | null
 }
 
 export class BrokerLiveness {
   readonly pauses: PauseDetector
   readonly #context: MemberContext
-  readonly #probes = new Map<number, Probes>()
+  readonly #probes = new Map<number, ProbeState>()
   #controllerSinceMs = 0
 
   constructor(context: MemberContext) {

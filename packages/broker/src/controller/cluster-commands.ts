@@ -49,7 +49,7 @@ export interface Reassignment extends PartitionName {
 /** Returns the log reports that are still valid for a partition, by broker id. */
 export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
 
-/** What elections by log comparison need from the other brokers. */
+/** The information about other brokers that an election needs to compare the replicas' logs. */
 export interface ReplicaSurvey {
   /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
@@ -68,13 +68,16 @@ export interface ClusterCommandsOptions {
 }
 
 /** Returns the partition's new state, or the error that prevents the change. */
-type Change = (partition: PartitionImage, context: ElectionContext & ElectionRule) => PartitionImage | ErrorName
+type PartitionChange = (
+  partition: PartitionImage,
+  context: ElectionContext & ElectionRule
+) => PartitionImage | ErrorName
 
 /** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
-  /** By partition, the leader that has yielded and left it leaderless. The next election prefers any other replica. */
-  readonly #yielded = new Map<string, number>()
+  /** For each leaderless partition, the leader that stepped down. The next election prefers any other replica. */
+  readonly #yieldedLeaders = new Map<string, number>()
 
   constructor(options: ClusterCommandsOptions) {
     this.#options = options
@@ -123,10 +126,10 @@ export class ClusterCommands {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(change.nodeId)
-      const isSame = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
+      const isUnchanged = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
       const isStale = (change.brokerEpoch ?? broker?.epoch) !== broker?.epoch
       const records =
-        broker === undefined || isSame || isStale ? [] : applyBrokerRegistrationChange(image, change, rules)
+        broker === undefined || isUnchanged || isStale ? [] : applyBrokerRegistrationChange(image, change, rules)
       return { records, respond: () => undefined }
     })
   }
@@ -136,9 +139,9 @@ export class ClusterCommands {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(nodeId)
-      const isSame = broker === undefined || (broker.isFull ?? false) === isFull
+      const isUnchanged = broker === undefined || (broker.isFull ?? false) === isFull
       return {
-        records: isSame ? [] : applyBrokerRegistrationChange(image, { ...broker, isFull }, rules),
+        records: isUnchanged ? [] : applyBrokerRegistrationChange(image, { ...broker, isFull }, rules),
         respond: () => undefined
       }
     })
@@ -153,28 +156,29 @@ export class ClusterCommands {
     return this.#run(
       'change_broker',
       () => {
-        const rejected = (rejection: ApiError) => ({ records: [], respond: () => rejection })
+        const rejectWith = (rejection: ApiError) => ({ records: [], respond: () => rejection })
         const broker = image.brokers.get(nodeId)
         if (broker === undefined) {
-          return rejected(apiError('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
+          return rejectWith(apiError('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
         }
         const { isFenced } = broker
-        const isOther = (other: RegisteredBroker): boolean => other !== broker && !other.isFenced && !other.isStopping
-        if (!isFenced && ![...image.brokers.values()].some(isOther)) {
-          return rejected(apiError('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
+        const isOtherAvailableBroker = (other: RegisteredBroker): boolean =>
+          other !== broker && !other.isFenced && !other.isStopping
+        if (!isFenced && ![...image.brokers.values()].some(isOtherAvailableBroker)) {
+          return rejectWith(apiError('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
         const hostedCount = isFenced ? 0 : replicaCount(image, nodeId)
         if (hostedCount > 0) {
           const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
-          return rejected(
+          return rejectWith(
             apiError('INVALID_REQUEST', `broker ${nodeId} is live and has ${hostedCount} replicas: ${remedy}`)
           )
         }
-        const fenced = isFenced
+        const fencingRecords = isFenced
           ? []
           : applyBrokerRegistrationChange(image, { nodeId, isFenced: true, isStopping: false }, rules)
-        const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
-        return { records: [...fenced, removed], respond: () => NO_ERROR }
+        const removalRecord: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
+        return { records: [...fencingRecords, removalRecord], respond: () => NO_ERROR }
       },
       rejection => rejection
     )
@@ -194,12 +198,12 @@ export class ClusterCommands {
         { ...proposal, isr: [...epochs.keys()] },
         { ...context, isAvailable: isCurrent }
       )
-      if (typeof next !== 'string' && next.leader === -1) this.#yielded.set(keyOf(proposal), proposal.nodeId)
+      if (typeof next !== 'string' && next.leader === -1) this.#yieldedLeaders.set(keyOf(proposal), proposal.nodeId)
       return next
     })
   }
 
-  /** `isUnclean`: a leaderless partition gets an available replica, complete or not. Otherwise the preferred one. */
+  /** Runs preferred leader elections or, with `isUnclean`, unclean elections for leaderless partitions. */
   electLeaders(partitions: readonly PartitionName[], isUnclean: boolean): Promise<readonly ErrorName[]> {
     if (isUnclean) return this.#electLeaderless(partitions, true)
     return this.#change('elect_leaders', partitions, (partition, context) => {
@@ -209,40 +213,41 @@ export class ClusterCommands {
     })
   }
 
-  /** Elects leaders, where that is safe, for leaderless partitions with an available replica. False: there are none. */
+  /** Runs safe elections for the leaderless partitions that have an available replica. False if there are none. */
   async recoverLeaders(): Promise<boolean> {
     const { image } = this.#options
-    const leaderless: PartitionName[] = []
+    const leaderlessPartitions: PartitionName[] = []
     for (const { id: topicId, partitions } of image.topics()) {
       for (const { index, leader, replicas } of partitions) {
-        if (leader === -1 && replicas.some(nodeId => isAvailable(image, nodeId))) leaderless.push({ topicId, index })
+        if (leader === -1 && replicas.some(nodeId => isAvailable(image, nodeId)))
+          leaderlessPartitions.push({ topicId, index })
       }
     }
-    if (leaderless.length > 0) await this.#electLeaderless(leaderless, false)
-    else this.#yielded.clear()
-    return leaderless.length > 0
+    if (leaderlessPartitions.length > 0) await this.#electLeaderless(leaderlessPartitions, false)
+    else this.#yieldedLeaders.clear()
+    return leaderlessPartitions.length > 0
   }
 
-  reassign(requested: readonly Reassignment[]): Promise<readonly ErrorName[]> {
+  reassign(reassignments: readonly Reassignment[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('reassign', requested, (partition, context, { replicas }) => {
+    return this.#change('reassign', reassignments, (partition, context, { replicas }) => {
       if (replicas === null) return cancelReassignment(partition, context)
-      const isPossible = replicas.length > 0 && new Set(replicas).size === replicas.length
-      if (!isPossible || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
+      const isValidAssignment = replicas.length > 0 && new Set(replicas).size === replicas.length
+      if (!isValidAssignment || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
       return reassign(partition, replicas, context)
     })
   }
 
   /** Completes reassignments that became ready without an ISR expansion, such as by a lower min.insync.replicas. */
   async finishReassignments(): Promise<void> {
-    const ready: PartitionName[] = []
+    const readyPartitions: PartitionName[] = []
     for (const topic of this.#options.image.topics()) {
       for (const partition of topic.partitions.filter(isReassigning)) {
         const isReady = finishReassignment(partition, this.#electionContextOf(topic)) !== partition
-        if (isReady) ready.push({ topicId: topic.id, index: partition.index })
+        if (isReady) readyPartitions.push({ topicId: topic.id, index: partition.index })
       }
     }
-    if (ready.length > 0) await this.#change('reassign', ready, finishReassignment)
+    if (readyPartitions.length > 0) await this.#change('reassign', readyPartitions, finishReassignment)
   }
 
   /** `isForced`: an unclean election, whatever the topic's settings say. */
@@ -258,13 +263,13 @@ export class ClusterCommands {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
         const rule = { ...context, isUncleanAllowed: isForced || context.isUncleanAllowed === true }
         const key = keyOf({ topicId, index: partition.index })
-        const avoided = this.#yielded.get(key)
+        const avoided = this.#yieldedLeaders.get(key)
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
-        if (next !== partition) this.#yielded.delete(key)
-        // A replica that a reassignment has added may be all that is left.
+        if (next !== partition) this.#yieldedLeaders.delete(key)
+        // The only surviving replica may have been added by a reassignment.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }
     )
@@ -273,18 +278,18 @@ export class ClusterCommands {
   /** CommandQueue.run, which also reports the elections among the committed records. */
   #run<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { queue, elections } = this.#options
-    const decided: Decide<T> = () => {
+    const decideAndReport: Decide<T> = () => {
       const { records, respond } = decide()
-      const committed = elections?.decided(records)
+      const reportElections = elections?.decided(records)
       return {
         records,
         respond() {
-          committed?.()
+          reportElections?.()
           return respond()
         }
       }
     }
-    return queue.run(event, decided, onRejected)
+    return queue.run(event, decideAndReport, onRejected)
   }
 
   #change<T extends PartitionName>(
@@ -308,7 +313,8 @@ export class ClusterCommands {
       },
       ({ errorCode }) => {
         if (errorCode === Errors.NOT_CONTROLLER.code) return items.map(() => 'NOT_CONTROLLER')
-        // A leader proposes its ISR again only after an error that it knows.
+        // A leader retries AlterPartition only after the errors that it expects, and POLICY_VIOLATION is not among
+        // them.
         const isViolation = errorCode === Errors.POLICY_VIOLATION.code && event !== 'alter_in_sync'
         return items.map(() => (isViolation ? 'POLICY_VIOLATION' : 'KAFKA_STORAGE_ERROR'))
       }
@@ -316,7 +322,7 @@ export class ClusterCommands {
   }
 
   /** The record for one partition's change, an error, or null if the partition does not change. */
-  #next({ topicId, index }: PartitionName, change: Change): MetadataRecord | ErrorName | null {
+  #next({ topicId, index }: PartitionName, change: PartitionChange): MetadataRecord | ErrorName | null {
     const topic = this.#options.image.topicById(topicId)
     const partition = topic?.partitions[index]
     if (topic === undefined) return 'UNKNOWN_TOPIC_ID'

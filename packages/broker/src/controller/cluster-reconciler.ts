@@ -12,7 +12,7 @@ import { ReplicaGrowth } from './replica-growth.ts'
 export interface ReconcileRules {
   /** The internal topics, with the replication factor that each would get if it were created now. */
   readonly internalTopics: () => ReadonlyMap<string, number>
-  /** See ElectionContext. */
+  /** How long clients may still be in reconnect backoff for a broker that has returned. */
   readonly clientBackoffMs: (nodeId: number) => number
   /** [auto.leader.rebalance.enable], and the interval of preferred leader elections. */
   readonly isRebalanceEnabled: () => boolean
@@ -22,7 +22,7 @@ export interface ReconcileRules {
 export interface ClusterReconcilerOptions extends ReconcileRules {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly image: MetadataImage
-  /** The last known index of the metadata log. It changes whenever the image may have. */
+  /** The last known index of the metadata log. The image cannot change unless this index does. */
   readonly knownIndex: () => number
   readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'transferLeadership'>
   readonly quorumAdmin: Pick<QuorumAdmin, 'tick'>
@@ -37,16 +37,16 @@ const DOWN_MS_MAX = 5_000
 
 export class ClusterReconciler {
   readonly #options: ClusterReconcilerOptions
-  readonly #balance: LeaderBalance
-  readonly #growth: ReplicaGrowth
+  readonly #leaderBalance: LeaderBalance
+  readonly #replicaGrowth: ReplicaGrowth
   #reconciledIndex = -1
-  /** Since when each unregistered or replaced member has been down. */
+  /** The time at which each unregistered or replaced member was first seen to be down. */
   #downSinceMs: ReadonlyMap<string, number> = new Map()
 
   constructor(options: ClusterReconcilerOptions) {
     this.#options = options
-    this.#balance = new LeaderBalance(options)
-    this.#growth = new ReplicaGrowth(options)
+    this.#leaderBalance = new LeaderBalance(options)
+    this.#replicaGrowth = new ReplicaGrowth(options)
   }
 
   /** Called while another broker is the active controller. */
@@ -59,10 +59,10 @@ export class ClusterReconciler {
     const { clock, quorumAdmin, knownIndex, cluster, controller } = this.#options
     quorumAdmin.tick()
     await this.#removeDecommissioned()
-    await this.#balance.tick(clock.monotonicMs())
+    await this.#leaderBalance.tick(clock.monotonicMs())
     const index = knownIndex()
     if (index === this.#reconciledIndex) return
-    await this.#growth.tick()
+    await this.#replicaGrowth.tick()
     await controller.alignMinInSync()
     await cluster.finishReassignments()
     this.#reconciledIndex = index
@@ -80,18 +80,18 @@ export class ClusterReconciler {
     // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
     const isReplaced = ({ nodeId }: QuorumMember): boolean =>
       members.some(each => each.nodeId === nodeId && isAlive(each))
-    const down = members
+    const downMembers = members
       .filter(member => member.nodeId !== leader?.nodeId && !isAlive(member))
       .filter(member => !image.brokers.has(member.nodeId) || isReplaced(member))
       .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
-    this.#downSinceMs = new Map(down)
-    const [expiredId] = down.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
+    this.#downSinceMs = new Map(downMembers)
+    const [expiredId] = downMembers.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
     if (expiredId !== undefined) return quorum.changeMembers({ kind: 'remove', id: expiredId })
     const isRegistered = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
     const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
     const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
-    const demoted = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
-    if (demoted !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(demoted) })
+    const demotedVoter = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
+    if (demotedVoter !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(demotedVoter) })
     const hasLeft = leader !== null && !isRegistered(leader)
     if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.transferLeadership()
   }
@@ -107,7 +107,7 @@ type LeaderBalanceOptions = Omit<ReconcileRules, 'internalTopics'> & Pick<Cluste
 export class LeaderBalance {
   readonly #options: LeaderBalanceOptions
   #candidates: ReadonlySet<string> = new Set()
-  #checkedMs = Number.NEGATIVE_INFINITY
+  #lastCheckMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderBalanceOptions) {
     this.#options = options
@@ -115,27 +115,27 @@ export class LeaderBalance {
 
   async tick(nowMs: number): Promise<void> {
     const { cluster, isRebalanceEnabled, rebalanceIntervalMs } = this.#options
-    if (nowMs - this.#checkedMs < rebalanceIntervalMs()) return
-    this.#checkedMs = nowMs
-    const candidates = isRebalanceEnabled() ? this.#find() : new Map<string, PartitionName>()
-    const due = [...candidates].filter(([key]) => this.#candidates.has(key)).map(([, partition]) => partition)
+    if (nowMs - this.#lastCheckMs < rebalanceIntervalMs()) return
+    this.#lastCheckMs = nowMs
+    const candidates = isRebalanceEnabled() ? this.#findCandidates() : new Map<string, PartitionName>()
+    const duePartitions = [...candidates].filter(([key]) => this.#candidates.has(key)).map(([, partition]) => partition)
     this.#candidates = new Set(candidates.keys())
-    if (due.length > 0) await cluster.electLeaders(due, false)
+    if (duePartitions.length > 0) await cluster.electLeaders(duePartitions, false)
   }
 
   /** Partitions whose preferred replica could lead but does not. */
-  #find(): ReadonlyMap<string, PartitionName> {
+  #findCandidates(): ReadonlyMap<string, PartitionName> {
     const { image, clientBackoffMs } = this.#options
-    const found = new Map<string, PartitionName>()
+    const candidates = new Map<string, PartitionName>()
     for (const { id: topicId, partitions } of image.topics()) {
       for (const { index, leader, replicas, isr } of partitions) {
-        const [first = -1] = replicas
-        if (leader === first || leader === -1 || !isr.includes(first)) continue
-        const { isFenced = true, isStopping = true, isFull = false } = image.brokers.get(first) ?? {}
-        if (!isFenced && !isStopping && !isFull && clientBackoffMs(first) === 0)
-          found.set(`${topicId}/${index}/${first}`, { topicId, index })
+        const [preferredLeader = -1] = replicas
+        if (leader === preferredLeader || leader === -1 || !isr.includes(preferredLeader)) continue
+        const { isFenced = true, isStopping = true, isFull = false } = image.brokers.get(preferredLeader) ?? {}
+        if (!isFenced && !isStopping && !isFull && clientBackoffMs(preferredLeader) === 0)
+          candidates.set(`${topicId}/${index}/${preferredLeader}`, { topicId, index })
       }
     }
-    return found
+    return candidates
   }
 }

@@ -54,7 +54,7 @@ export class CommandQueue implements LeaderChangeListener {
   readonly #options: CommandQueueOptions
   readonly #probe: ControllerProbe
   #isActive = false
-  #last: Promise<unknown> = Promise.resolve()
+  #lastCommand: Promise<unknown> = Promise.resolve()
 
   constructor(options: CommandQueueOptions) {
     this.#options = options
@@ -75,7 +75,7 @@ export class CommandQueue implements LeaderChangeListener {
 
   /** Resolves when all queued commands have finished. */
   async settled(): Promise<void> {
-    await this.#last.catch(() => {})
+    await this.#lastCommand.catch(() => {})
   }
 
   /**
@@ -86,17 +86,17 @@ export class CommandQueue implements LeaderChangeListener {
     const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
-    const run = this.#last.then(async () => {
-      const beganMs = clock.monotonicMs()
-      this.#probe.began(event, beganMs - queuedMs)
+    const result = this.#lastCommand.then(async () => {
+      const startMs = clock.monotonicMs()
+      this.#probe.began(event, startMs - queuedMs)
       try {
         return await this.#execute(event, decide, onRejected)
       } finally {
-        this.#probe.ended(event, clock.monotonicMs() - beganMs)
+        this.#probe.ended(event, clock.monotonicMs() - startMs)
       }
     })
-    this.#last = run.catch(() => {})
-    return run
+    this.#lastCommand = result.catch(() => {})
+    return result
   }
 
   async #execute<T>(event: ControllerEvent, decide: Decide<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
@@ -139,14 +139,14 @@ export class CommandQueue implements LeaderChangeListener {
   }
 }
 
-/** A broker that cannot read a record would stop, and a rollback would be impossible. */
+/** Rejects records that need a newer protocol version, because they would halt older brokers and prevent a rollback. */
 function requireVersion(records: readonly MetadataRecord[], protocolVersion: number): void {
   let version = protocolVersion
   for (const record of records) {
     if (record.type === 'protocol-version') version = record.version
-    const needed = versionNeededBy(record)
-    if (needed <= version) continue
-    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${metadataLevelOf(needed)}\``
+    const requiredVersion = versionNeededBy(record)
+    if (requiredVersion <= version) continue
+    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${metadataLevelOf(requiredVersion)}\``
     throw new ProposalRefused('UNSUPPORTED_VERSION', `metadata.version is too low for this change: ${remedy}`)
   }
 }

@@ -34,12 +34,12 @@ export const CLUSTER_COMMANDS = [
 const QUORUM_COMMANDS = ['describeQuorum', 'changeVoter'] as const
 export const MEMBER_COMMANDS = ['join', 'catchUp', 'commitIfUnchanged'] as const
 
-/** A handshake response has at most 4 KiB. */
+/** Limits the list of disconnected members, because a handshake response must fit in 4 KiB. */
 const ABSENT_MEMBERS_MAX = 10
 
 export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]>
 
-/** A permanent rejection. Its error name is the only one on which a joining broker of version 0 gives up. */
+/** A permanent rejection. A joining broker of protocol version 0 stops retrying only on this error name. */
 class JoinRefused extends Error {
   override readonly name = 'JoinRefused'
   readonly errorName = 'DUPLICATE_BROKER_REGISTRATION'
@@ -85,8 +85,8 @@ export class ControllerApis {
 
   /** The handshake response for a broker that is about to join. */
   handshake(request: string): string {
-    const requested = parseNodeIdRequest(request)
-    return requested === null ? '' : JSON.stringify(this.#admit(requested.nodeId))
+    const idRequest = parseNodeIdRequest(request)
+    return idRequest === null ? '' : JSON.stringify(this.#admit(idRequest.nodeId))
   }
 
   /** Adds a broker to the quorum as a learner. It replaces an expired member with the same node id and another disk. */
@@ -101,7 +101,8 @@ export class ControllerApis {
     for (const member of members) {
       const { nodeId } = member
       if (nodeId !== Number.parseInt(id, 10)) continue
-      if (!this.#liveness.isSessionExpired(nodeId, clock.monotonicMs())) throw new JoinRefused(duplicateId(nodeId))
+      if (!this.#liveness.isSessionExpired(nodeId, clock.monotonicMs()))
+        throw new JoinRefused(duplicateIdMessage(nodeId))
       await quorum.changeMembers({ kind: 'remove', id: peerIdOf(member) })
     }
     await quorum.changeMembers({ kind: 'add-learner', member: { id, address } })
@@ -132,13 +133,17 @@ export class ControllerApis {
     const members = [...quorum.status.voters, ...quorum.status.learners].map(member => member.nodeId)
     const nowMs = clock.monotonicMs()
     if (nodeId === null) {
-      return { nodeId: this.#nodeIds.next([...members, ...store.image.brokers.keys()], nowMs), absent: this.#absent() }
+      return {
+        nodeId: this.#nodeIds.next([...members, ...store.image.brokers.keys()], nowMs),
+        absent: this.#absentMembers()
+      }
     }
-    const isFree = !members.includes(nodeId) || (nodeId !== ownId && this.#liveness.isSessionExpired(nodeId, nowMs))
-    return isFree ? { nodeId } : { problem: duplicateId(nodeId) }
+    const isIdAvailable =
+      !members.includes(nodeId) || (nodeId !== ownId && this.#liveness.isSessionExpired(nodeId, nowMs))
+    return isIdAvailable ? { nodeId } : { problem: duplicateIdMessage(nodeId) }
   }
 
-  #absent(): readonly AbsentMember[] {
+  #absentMembers(): readonly AbsentMember[] {
     const { quorum, network, memberId } = this.#context
     const isConnected = (id: PeerId): boolean =>
       typeof network.lastContactOf(id) === 'number' && network.lostSinceMs(id) === null
@@ -149,6 +154,6 @@ export class ControllerApis {
   }
 }
 
-function duplicateId(nodeId: number): string {
+function duplicateIdMessage(nodeId: number): string {
   return `broker ${nodeId} is already registered with another log directory: choose another node.id, or leave it unset`
 }

@@ -37,7 +37,7 @@ export interface ControllerProbe {
   applied(durationMs: number): void
   /** The records were not committed. `isDeposed`: this broker is no longer the active controller. */
   failed(isDeposed: boolean): void
-  /** A partition has a new leader. `leaderlessMs`: how long it had none; null: it had one, or that is unknown. */
+  /** A partition has a new leader. `leaderlessMs` is its time without a leader, or null if none or unknown. */
   elected(type: ElectionType, leaderlessMs: number | null): void
 }
 

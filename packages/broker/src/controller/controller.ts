@@ -27,7 +27,7 @@ export type { ApiError } from './command-queue.ts'
 const PRODUCER_ID_BLOCK = 1_000
 /** Keeps each batch of directory assignments small. */
 const ASSIGNMENTS_PER_BATCH = 1_000
-/** Kafka stops at about this many, too: each partition costs files and memory on its replicas. */
+/** Kafka has a similar limit, because each partition uses files and memory on its replicas. */
 export const PARTITIONS_PER_REQUEST_MAX = 10_000
 export const PARTITIONS_MAX = 100_000
 /** The highest default replication factor: one broker may be down for a rolling upgrade while another one fails. */
@@ -106,7 +106,7 @@ export interface ControllerOptions {
   readonly spaceProblem: () => string | null
   /** Whether names that differ only in case are one directory in log.dirs. Default false. */
   readonly ignoresCase?: boolean
-  /** Applies an alteration to a resource's current own settings. */
+  /** Applies an alteration to a resource's current overrides. */
   readonly configChanges: (alteration: ConfigAlteration, current: ReadonlyMap<string, string>) => ConfigChanges
   /** Why these topic settings are invalid; null if they are valid. */
   readonly configProblem: (configs: ReadonlyMap<string, string>, topic: string) => string | null
@@ -141,7 +141,7 @@ export class Controller {
     return this.#state
   }
 
-  /** See MetadataStore. */
+  /** The index up to which the metadata listeners have applied the metadata log. */
   get appliedIndex(): number {
     return this.#options.store.appliedIndex
   }
@@ -151,9 +151,9 @@ export class Controller {
     return this.#options.store.applied()
   }
 
-  /** See MetadataStore. */
-  onImage(listener: ImageListener, known?: readonly TopicImage[]): void {
-    this.#options.store.onImage(listener, known)
+  /** Registers a listener for metadata changes; see `MetadataStore.onImage`. */
+  onImage(listener: ImageListener, knownTopics?: readonly TopicImage[]): void {
+    this.#options.store.onImage(listener, knownTopics)
   }
 
   /**
@@ -185,7 +185,7 @@ export class Controller {
       'create_topics',
       () => {
         const partitions = before?.partitions ?? 0
-        const planned: PlannedTotals = {
+        const plannedTotals: PlannedTotals = {
           keys: new Set(validateOnly ? before?.names.map(collisionKey) : []),
           partitions,
           createdPartitions: validateOnly ? 0 : partitions,
@@ -193,9 +193,9 @@ export class Controller {
         }
         const collisions = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true)
         for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
-        const plans = topics.map(topic => this.#planTopic(topic, planned, collisions))
+        const plans = topics.map(topic => this.#planTopic(topic, plannedTotals, collisions))
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
-        return { records, respond: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? createdTopicOf(plan.records) : plan)) }
       },
       rejection => topics.map(() => rejection)
     )
@@ -211,9 +211,9 @@ export class Controller {
     return this.#queue.run(
       'delete_topic',
       () => {
-        const isKnown = this.#state.topicById(topicId) !== undefined
-        const errorCode = isKnown ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
-        return { records: isKnown ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
+        const topicExists = this.#state.topicById(topicId) !== undefined
+        const errorCode = topicExists ? Errors.NONE.code : Errors.UNKNOWN_TOPIC_ID.code
+        return { records: topicExists ? [{ type: 'topic-removed', topicId }] : [], respond: () => ({ errorCode }) }
       },
       rejection => rejection
     )
@@ -273,12 +273,12 @@ export class Controller {
     return this.#queue.run(event, decide, onRejected)
   }
 
-  /** The replication factor of a topic created now with this requested one; −1 requests the default. */
-  replicasFor(requested: number): number {
+  /** Resolves the requested replication factor of a new topic. −1 selects the default. */
+  replicasFor(requestedFactor: number): number {
     const { replicationFactor } = this.#options.defaults()
     const defaultFactor =
       replicationFactor === -1 ? Math.min(this.#state.brokers.size, DEFAULT_REPLICATION_FACTOR_MAX) : replicationFactor
-    return requested === -1 ? defaultFactor : requested
+    return requestedFactor === -1 ? defaultFactor : requestedFactor
   }
 
   /** Resolves when all queued commands have finished. */
@@ -290,49 +290,54 @@ export class Controller {
     const { resource, name, validateOnly } = alteration
     const topic = resource === 'topic' ? this.#state.topicByName(name) : null
     if (topic === undefined) return apiError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
-    // A stored default is not the user's: a replacement keeps it, and setting the same value makes it explicit.
-    const current = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
-    const changes = this.#options.configChanges(alteration, current)
+    // An automatically stored default is not an override: AlterConfigs keeps it, and setting it makes it explicit.
+    const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
+    const changes = this.#options.configChanges(alteration, currentConfigs)
     if ('errorCode' in changes) return changes
     const records = [...changes]
-      .filter(([key, value]) => value !== (current.get(key) ?? null))
+      .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
       .map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))
     return { records: validateOnly ? [] : records }
   }
 
-  #planTopic(topic: NewTopic, planned: PlannedTotals, collisions: NameCollisions): Plan {
-    const invalid = this.#nameError(topic.name)
-    if (invalid !== null) return invalid
+  #planTopic(topic: NewTopic, plannedTotals: PlannedTotals, collisions: NameCollisions): Plan {
+    const nameError = this.#nameError(topic.name)
+    if (nameError !== null) return nameError
     const collision = collisions.problemOf(topic.name)
     if (collision !== null) return apiError('INVALID_TOPIC_EXCEPTION', collision)
-    const full = this.#options.spaceProblem()
-    if (full !== null) return apiError('KAFKA_STORAGE_ERROR', full)
+    const diskSpaceProblem = this.#options.spaceProblem()
+    if (diskSpaceProblem !== null) return apiError('KAFKA_STORAGE_ERROR', diskSpaceProblem)
     const key = collisionKey(topic.name)
-    if (planned.keys.has(key))
+    if (plannedTotals.keys.has(key))
       return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return apiError('INVALID_CONFIG', problem)
-    const replicas = this.#replicasOf(topic, planned)
+    const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
-    planned.keys.add(key)
+    plannedTotals.keys.add(key)
     collisions.add(topic.name)
-    planned.partitions += replicas.length
+    plannedTotals.partitions += replicas.length
     return {
       records: [
         { type: 'topic', name: topic.name, id },
-        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: planned.placement })),
+        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
         ...this.#newConfigs(topic, replicas)
       ]
     }
   }
 
   #newConfigs({ name, configs }: NewTopic, replicas: Assignments): readonly MetadataRecord[] {
-    const common = { type: 'config', resource: 'topic', name } as const
-    const explicit = [...configs].map(([key, value]) => ({ ...common, key, value }))
-    const replicationFactor = replicas.reduce((least, nodes) => Math.min(least, nodes.length), Number.MAX_SAFE_INTEGER)
+    const commonFields = { type: 'config', resource: 'topic', name } as const
+    const explicitRecords = [...configs].map(([key, value]) => ({ ...commonFields, key, value }))
+    const replicationFactor = replicas.reduce(
+      (minimum, nodes) => Math.min(minimum, nodes.length),
+      Number.MAX_SAFE_INTEGER
+    )
     const value = configs.has(MIN_IN_SYNC) ? null : this.#options.minInSync.storedDefault(replicationFactor)
-    return value === null ? explicit : [{ ...common, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicit]
+    return value === null
+      ? explicitRecords
+      : [{ ...commonFields, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicitRecords]
   }
 
   #nameError(name: string): ApiError | null {
@@ -347,20 +352,20 @@ export class Controller {
     )
   }
 
-  #replicasOf(topic: NewTopic, planned: PlannedTotals): Assignments | ApiError {
+  #replicasOf(topic: NewTopic, plannedTotals: PlannedTotals): Assignments | ApiError {
     const { assignments } = topic
     if (assignments !== null) {
       return (
-        this.#partitionCountError(assignments.length, planned) ??
+        this.#partitionCountError(assignments.length, plannedTotals) ??
         this.#checkedAssignments(assignments, assignments.length)
       )
     }
     const defaults = this.#options.defaults()
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
-    const tooMany = this.#partitionCountError(count, planned)
-    if (tooMany !== null) return tooMany
+    const countError = this.#partitionCountError(count, plannedTotals)
+    if (countError !== null) return countError
     // The offset spreads single-partition topics over the brokers too.
-    const start = this.#state.partitionCount + planned.partitions - planned.createdPartitions
+    const start = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
     return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
@@ -376,13 +381,13 @@ export class Controller {
         `topic ${name} already has ${firstIndex} partitions, so it cannot have ${partitionCount}`
       )
     }
-    const tooMany = this.#partitionCountError(count)
-    if (tooMany !== null) return tooMany
-    const full = this.#options.spaceProblem()
-    if (full !== null) return apiError('KAFKA_STORAGE_ERROR', full)
+    const countError = this.#partitionCountError(count)
+    if (countError !== null) return countError
+    const diskSpaceProblem = this.#options.spaceProblem()
+    if (diskSpaceProblem !== null) return apiError('KAFKA_STORAGE_ERROR', diskSpaceProblem)
     // During a reassignment, `replicas` also lists the ones being removed.
-    const [{ replicas: existing, removing = [] }] = topic.partitions as [PartitionImage]
-    const replicationFactor = existing.length - removing.length
+    const [{ replicas: currentReplicas, removing = [] }] = topic.partitions as [PartitionImage]
+    const replicationFactor = currentReplicas.length - removing.length
     const replicas =
       assignments === null
         ? this.#assignReplicas({ start: firstIndex, count, replicationFactor })
@@ -398,20 +403,20 @@ export class Controller {
     const partition = this.#state.topicById(topicId)?.partitions[index]
     if (partition === undefined) return []
     const { replicas, directories } = partition
-    const changed = replicas.map((replica, at) => (replica === nodeId ? directoryId : (directories?.[at] ?? '')))
-    return [{ type: 'partition', topicId, ...partition, directories: changed }]
+    const newDirectories = replicas.map((replica, at) => (replica === nodeId ? directoryId : (directories?.[at] ?? '')))
+    return [{ type: 'partition', topicId, ...partition, directories: newDirectories }]
   }
 
   #assignReplicas(request: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
     const { replicationFactor } = request
-    const all = [...this.#state.brokers.values()]
-    const brokers = all.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
-    if (replicationFactor < 1 || replicationFactor > all.length) {
-      const range = `replication factor ${replicationFactor} is outside 1…${all.length}, the number of brokers`
+    const allBrokers = [...this.#state.brokers.values()]
+    const brokers = allBrokers.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
+    if (replicationFactor < 1 || replicationFactor > allBrokers.length) {
+      const range = `replication factor ${replicationFactor} is outside 1…${allBrokers.length}, the number of brokers`
       return apiError('INVALID_REPLICATION_FACTOR', range)
     }
     if (brokers.length === 0) return apiError('INVALID_REPLICATION_FACTOR', 'no live broker is available as leader')
-    return placeReplicas({ ...request, brokers, away: all.filter(broker => !brokers.includes(broker)) })
+    return placeReplicas({ ...request, brokers, away: allBrokers.filter(broker => !brokers.includes(broker)) })
   }
 
   /**
@@ -431,14 +436,14 @@ export class Controller {
 
   #partitionCountError(
     count: number,
-    planned: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
+    plannedTotals: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
   ): ApiError | null {
-    const countMax = PARTITIONS_PER_REQUEST_MAX - planned.partitions
+    const countMax = PARTITIONS_PER_REQUEST_MAX - plannedTotals.partitions
     if (count < 1 || count > countMax)
       return apiError('INVALID_PARTITIONS', `${count} partitions are outside 1…${countMax}`)
-    const existing = this.#state.partitionCount + planned.partitions - planned.createdPartitions
-    if (existing + count <= PARTITIONS_MAX) return null
-    return apiError('INVALID_PARTITIONS', `${existing} + ${count} partitions are more than ${PARTITIONS_MAX}`)
+    const existingCount = this.#state.partitionCount + plannedTotals.partitions - plannedTotals.createdPartitions
+    if (existingCount + count <= PARTITIONS_MAX) return null
+    return apiError('INVALID_PARTITIONS', `${existingCount} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
   #checkedAssignments(assignments: Assignments, count: number): Assignments | ApiError {
@@ -459,7 +464,7 @@ export class Controller {
 const NO_PARTITIONS = { partitions: 0, createdPartitions: 0 }
 
 /** The topic that the records of one plan create. */
-function created(records: readonly MetadataRecord[]): CreatedTopic {
+function createdTopicOf(records: readonly MetadataRecord[]): CreatedTopic {
   const state = new MetadataState()
   state.applyAll(records)
   const [topic] = [...state.topics()] as [TopicImage]

@@ -10,7 +10,7 @@ export interface ElectionWatchOptions {
   readonly probe: Pick<ControllerProbe, 'elected'>
   /** The monotonic time of the last contact with a broker; null: unknown, as for this broker itself. */
   readonly lastContactMs: (nodeId: number) => number | null
-  /** `leader` may lack records that were acknowledged. */
+  /** Called after an unclean election, whose `leader` may lack acknowledged records. */
   readonly onUnclean: (topic: string, index: number, leader: number) => void
 }
 
@@ -18,7 +18,7 @@ type PartitionRecord = Extract<MetadataRecord, { type: 'partition' }>
 
 export class ElectionWatch {
   readonly #options: ElectionWatchOptions
-  /** Since when each partition has been leaderless, as far as this controller has seen. */
+  /** The time at which each partition lost its leader, as observed by this controller. */
   readonly #leaderlessSinceMs = new Map<string, number>()
 
   constructor(options: ElectionWatchOptions) {
@@ -35,14 +35,19 @@ export class ElectionWatch {
     })
     const types = changes.map(({ before, record }) => this.#typeOf(before, record, records))
     return () => {
-      for (const [at, { before, record }] of changes.entries()) this.#committed(before, record, types[at] ?? null)
+      for (const [at, { before, record }] of changes.entries())
+        this.#recordLeaderChange(before, record, types[at] ?? null)
       for (const key of this.#leaderlessSinceMs.keys()) {
         if (image.topicById(key.slice(0, key.indexOf('/'))) === undefined) this.#leaderlessSinceMs.delete(key)
       }
     }
   }
 
-  #committed(before: PartitionImage, { topicId, index, leader }: PartitionRecord, type: ElectionType | null): void {
+  #recordLeaderChange(
+    before: PartitionImage,
+    { topicId, index, leader }: PartitionRecord,
+    type: ElectionType | null
+  ): void {
     const { clock, lastContactMs, probe, image, onUnclean } = this.#options
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
@@ -53,8 +58,8 @@ export class ElectionWatch {
     }
     this.#leaderlessSinceMs.delete(key)
     // A leadership transfer has no gap: the old leader serves until the new one takes over.
-    const isGap = (type === 'clean' || type === 'unclean') && sinceMs !== null
-    probe.elected(type, isGap ? nowMs - sinceMs : null)
+    const wasLeaderless = (type === 'clean' || type === 'unclean') && sinceMs !== null
+    probe.elected(type, wasLeaderless ? nowMs - sinceMs : null)
     if (type === 'unclean') onUnclean(image.topicById(topicId)?.name ?? topicId, index, leader)
   }
 
@@ -62,13 +67,13 @@ export class ElectionWatch {
   #typeOf(before: PartitionImage, next: PartitionRecord, records: readonly MetadataRecord[]): ElectionType | null {
     if (next.leader === -1) return null
     const { leader, isr, eligible = [] } = before
-    const changed = records.find(record => record.type === 'broker-state' && record.nodeId === leader)
-    const state = changed?.type === 'broker-state' ? changed : this.#options.image.brokers.get(leader)
+    const stateRecord = records.find(record => record.type === 'broker-state' && record.nodeId === leader)
+    const state = stateRecord?.type === 'broker-state' ? stateRecord : this.#options.image.brokers.get(leader)
     if (state !== undefined && !state.isFenced) {
       if (state.isStopping) return 'controlled_shutdown'
       return state.isFull === true ? 'full_disk' : 'preferred'
     }
-    // An eligible replica that wins an unclean election has lost no more than its own disk has.
+    // Electing an eligible replica counts as clean: it lacks only records that its own disk has lost.
     const wasComplete = isr.includes(next.leader) || eligible.includes(next.leader)
     return wasComplete || next.uncleanEpoch !== next.leaderEpoch ? 'clean' : 'unclean'
   }

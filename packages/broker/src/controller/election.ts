@@ -15,7 +15,7 @@ export interface ElectionContext {
   readonly clientBackoffMs?: (nodeId: number) => number
   /** Unclean leader election is enabled or was requested. */
   readonly isUncleanAllowed?: boolean
-  /** The cluster's protocol version has `electByLogs`, which then elects wherever no ISR member is available. */
+  /** Whether the protocol version supports `electByLogs`, which elects the leader if no ISR member is available. */
   readonly comparesLogs?: boolean
 }
 
@@ -33,20 +33,20 @@ export function elect(partition: PartitionImage, context: ElectionContext): Part
   const left = partition.isr.filter(nodeId => !isAvailable(nodeId))
   const { minInSync, comparesLogs = false } = context
   const eligible = comparesLogs ? outsideIsr(partition, isr, left) : eligibleAfter(partition, { isr, left, minInSync })
-  const candidates = withSpace(isr, context)
-  const inSync = candidates.includes(leader) ? leader : chooseLeader(replicas, candidates, context)
-  if (inSync !== undefined) return withChange(partition, { leader: inSync, isr, eligible })
+  const candidates = preferBrokersWithSpace(isr, context)
+  const isrLeader = candidates.includes(leader) ? leader : chooseLeader(replicas, candidates, context)
+  if (isrLeader !== undefined) return withChange(partition, { leader: isrLeader, isr, eligible })
   if (comparesLogs && replicas.length > 1) return withChange(partition, { leader: -1, isr, eligible })
   const successor = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
   if (successor !== undefined) {
-    const rest = eligibleAfter({ ...partition, eligible }, { isr: [successor], left: [], minInSync })
-    return withChange(partition, { leader: successor, isr: [successor], eligible: rest })
+    const remainingEligible = eligibleAfter({ ...partition, eligible }, { isr: [successor], left: [], minInSync })
+    return withChange(partition, { leader: successor, isr: [successor], eligible: remainingEligible })
   }
   const uncleanLeader = context.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
   if (uncleanLeader === undefined) return withChange(partition, { leader: -1, isr, eligible })
   mark('an unclean election without a comparison of logs')
-  const unclean = withChange(partition, { leader: uncleanLeader, isr: [uncleanLeader], eligible: [] })
-  return { ...unclean, uncleanEpoch: unclean.leaderEpoch }
+  const electedPartition = withChange(partition, { leader: uncleanLeader, isr: [uncleanLeader], eligible: [] })
+  return { ...electedPartition, uncleanEpoch: electedPartition.leaderEpoch }
 }
 
 /** The first in-sync replica with the shortest remaining client reconnect backoff. */
@@ -63,7 +63,7 @@ export function chooseLeader(
   return best
 }
 
-function withSpace(inSync: readonly number[], { hasSpace }: ElectionContext): readonly number[] {
+function preferBrokersWithSpace(inSync: readonly number[], { hasSpace }: ElectionContext): readonly number[] {
   const candidates = inSync.filter(nodeId => hasSpace?.(nodeId) !== false)
   return candidates.length > 0 ? candidates : inSync
 }
@@ -71,7 +71,7 @@ function withSpace(inSync: readonly number[], { hasSpace }: ElectionContext): re
 /** Moves leadership from a broker with a full disk to another ISR member, if there is one. */
 export function moveLeaderOffFullDisk(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const { leader, replicas, isr } = partition
-  const candidates = withSpace(isr, context)
+  const candidates = preferBrokersWithSpace(isr, context)
   return candidates.includes(leader)
     ? partition
     : withChange(partition, { leader: chooseLeader(replicas, candidates, context) ?? leader })
@@ -79,9 +79,12 @@ export function moveLeaderOffFullDisk(partition: PartitionImage, context: Electi
 
 /** Preferred leader election: the first replica leads if it is in the ISR, which restores the planned balance. */
 export function preferLeader(partition: PartitionImage, context: ElectionContext): PartitionImage {
-  const [first = -1] = partition.replicas
-  const mayLead = partition.isr.includes(first) && context.isAvailable(first) && context.hasSpace?.(first) !== false
-  return mayLead ? withChange(partition, { leader: first }) : partition
+  const [preferredLeader = -1] = partition.replicas
+  const mayLead =
+    partition.isr.includes(preferredLeader) &&
+    context.isAvailable(preferredLeader) &&
+    context.hasSpace?.(preferredLeader) !== false
+  return mayLead ? withChange(partition, { leader: preferredLeader }) : partition
 }
 
 /** The replicas that have all committed records. A leaderless partition has only `eligible` ones. */
@@ -111,23 +114,23 @@ export function withMinInSync(partition: PartitionImage, minInSync: MinInSyncSet
   return withChange(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
 }
 
-type Change = Partial<
+type PartitionChange = Partial<
   Pick<PartitionImage, 'leader' | 'isr' | 'eligible' | 'unverified' | 'replicas' | 'adding' | 'removing'>
 >
 
 /** Applies `change` and bumps the partition epoch, and the leader epoch if the leader changes. */
-export function withChange(partition: PartitionImage, change: Change): PartitionImage {
-  const keys = Object.keys(change) as (keyof Change)[]
+export function withChange(partition: PartitionImage, change: PartitionChange): PartitionImage {
+  const keys = Object.keys(change) as (keyof PartitionChange)[]
   if (keys.every(key => isSame(partition[key] ?? [], change[key] ?? []))) return partition
   const { leader = partition.leader, replicas = partition.replicas } = change
   const leaderEpoch = partition.leaderEpoch + (leader === partition.leader ? 0 : 1)
   const directories = replicas.map(nodeId => partition.directories?.[partition.replicas.indexOf(nodeId)] ?? '')
-  const { unverified: wasUnverified = [], ...next } = { ...partition, ...change }
-  const unverified = wasUnverified.filter(nodeId => next.eligible?.includes(nodeId))
+  const { unverified: previousUnverified = [], ...next } = { ...partition, ...change }
+  const unverified = previousUnverified.filter(nodeId => next.eligible?.includes(nodeId))
   const epochs = { leaderEpoch, partitionEpoch: partition.partitionEpoch + 1 }
   return { ...next, ...(unverified.length > 0 && { unverified }), directories, ...epochs }
 }
 
-function isSame(one: number | readonly number[], other: number | readonly number[]): boolean {
-  return String(one) === String(other)
+function isSame(a: number | readonly number[], b: number | readonly number[]): boolean {
+  return String(a) === String(b)
 }

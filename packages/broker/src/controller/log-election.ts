@@ -13,35 +13,39 @@ export interface LogElection {
   /** `flush.policy=os`: after a power loss, every replica may lack records that it has confirmed. */
   readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
-  /** This replica could not serve as the leader, so it wins only if no other one is known to be complete. */
+  /** The former leader that stepped down. It wins only if no other replica is known to have all committed records. */
   readonly avoided?: number | undefined
 }
 
 interface Candidate extends LogReport {
   readonly nodeId: number
   readonly isEligible: boolean
-  /** See `isOutranked`. */
+  /** Whether this empty log may be stale, and so loses to an eligible log with records; see `isOutranked`. */
   readonly isOutranked?: boolean
 }
 
 /** The partition with its new leader; the same object while no election is safe. */
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
   const candidates = candidatesOf(partition, election.reports)
-  const complete = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
-  const survivor = complete ?? findSurvivor(partition, candidates, election)
+  const completeReplica = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
+  const survivor = completeReplica ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
   if (winner === undefined) return partition
   const staysEligible = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
   const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && staysEligible(nodeId))
-  const next = withChange(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
-  // An unclean epoch lets followers discard their logs, and they may have what a corrupt leader lacks.
-  const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
+  const next = withChange(partition, {
+    leader: winner.nodeId,
+    isr: [winner.nodeId],
+    eligible: completeReplica ? others : []
+  })
+  // An unclean epoch lets followers discard their logs, which may hold records that a corrupt leader lacks.
+  const isClean = completeReplica !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
   if (!isClean) return withUncleanElection(next, winner)
   // A winner from outside the ISR may have missed an acknowledged DeleteRecords. So may an eligible one that crashed
   // before it applied the log start of its previous election.
   const limit = winner.isEligible ? (partition.logStart?.offset ?? 0) : Number.POSITIVE_INFINITY
-  const starts = candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
-  const offset = Math.min(limit, Math.max(...starts))
+  const logStartOffsets = candidates.map(each => (each.isEligible && isIntact(each) ? (each.logStartOffset ?? 0) : 0))
+  const offset = Math.min(limit, Math.max(...logStartOffsets))
   const isBehind = offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
   return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
 }
@@ -63,7 +67,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const candidate = { ...report, nodeId, isEligible: eligible.includes(nodeId) }
     // The CRC does not cover a batch's epoch.
     if (report.lastEpoch > leaderEpoch) return [{ ...candidate, condition: 'unreadable', lastEpoch: leaderEpoch }]
-    // A clean restart does not make up for an earlier crash.
+    // A replica that crashed earlier stays unverified, even if its last shutdown was clean.
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
@@ -95,7 +99,7 @@ function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: P
   return candidates.filter(log => log.isEligible || log.lastEpoch >= 0 || (log.deletedEpoch ?? -1) >= uncleanEpoch)
 }
 
-/** After a leader has yielded: another replica that is known to be complete, by the rules of `findComplete`. */
+/** After a leader has stepped down, finds another replica with all committed records, as `findComplete` does. */
 function findSuccessor(
   candidates: readonly Candidate[],
   { avoided, mayLoseUnflushed }: LogElection
@@ -110,15 +114,15 @@ function findSuccessor(
 }
 
 /**
- * A replica that has all committed records even if one disk has silently lost its tail. Each eligible replica had them,
- * and a log that has lost some of them is a prefix of one that has not, so the longer of two is complete.
+ * Finds a replica with all committed records, even if one disk has silently lost its log tail. Every eligible replica
+ * once had those records, and a shortened log is a prefix of a complete log, so the longer of two logs is complete.
  */
 function findComplete(
   partition: PartitionImage,
   candidates: readonly Candidate[],
   election: LogElection
 ): Candidate | undefined {
-  // A log that cannot be opened, as for lack of file descriptors, may be the good one.
+  // An offline log may be the complete log: opening it can fail merely for lack of file descriptors.
   const eligible = candidates.filter(({ isEligible, condition }) => isEligible && condition !== 'offline')
   const isAnyOffline = candidates.some(({ isEligible, condition }) => isEligible && condition === 'offline')
   const intact = eligible.filter(isIntact)
@@ -144,14 +148,19 @@ function findSurvivor(
   election: LogElection
 ): Candidate | undefined {
   const eligible = candidates.filter(({ isEligible }) => isEligible)
-  const consistent = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
-  const isKnown = (nodeId: number): boolean => (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
-  const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(isKnown)
+  const consistentLogs = candidates.filter(each => each.isEligible || !eligible.some(other => hasDiverged(each, other)))
+  const hasOnlineReport = (nodeId: number): boolean =>
+    (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
+  const isAllKnown = haveAllReported(partition, election) && (partition.eligible ?? []).every(hasOnlineReport)
   if (!isAllKnown) return undefined
   mark('every eligible replica is damaged')
-  const tied = furthestOf(consistent)
+  const furthestLogs = furthestOf(consistentLogs)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
-  return tied.find(isIntact) ?? tied.find(({ condition }) => condition === 'damaged') ?? tied.find(isEmpty)
+  return (
+    furthestLogs.find(isIntact) ??
+    furthestLogs.find(({ condition }) => condition === 'damaged') ??
+    furthestLogs.find(isEmpty)
+  )
 }
 
 /**
@@ -164,13 +173,15 @@ function findBestEffort(
   election: LogElection
 ): Candidate | undefined {
   mark('an unclean election compares logs')
-  const tied = furthestOf(candidates.filter(isReadable))
-  const isBlank = tied.every(({ endOffset, isEligible }) => endOffset === 0 && !isEligible)
-  if (isBlank && !haveAllReported(partition, election)) return undefined
-  return tied.find(isIntact) ?? tied[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
+  const furthestLogs = furthestOf(candidates.filter(isReadable))
+  const areAllNewAndEmpty = furthestLogs.every(({ endOffset, isEligible }) => endOffset === 0 && !isEligible)
+  if (areAllNewAndEmpty && !haveAllReported(partition, election)) return undefined
+  return (
+    furthestLogs.find(isIntact) ?? furthestLogs[0] ?? candidates.find(({ condition }) => condition === 'unreadable')
+  )
 }
 
-/** A replica that a reassignment adds has nothing of its own until it has joined the ISR. */
+/** Ignores removed brokers, and replicas that a reassignment is adding and that are not eligible yet. */
 function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogElection): boolean {
   const { replicas, adding = [], eligible = [] } = partition
   const isNew = (nodeId: number): boolean => adding.includes(nodeId) && !eligible.includes(nodeId)
@@ -230,7 +241,7 @@ function isReadable(log: LogReport): boolean {
  */
 function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
   const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))
-  const latest = logs.filter(log => !log.isOutranked && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
-  const endOffset = Math.max(...latest.map(log => log.endOffset))
-  return latest.filter(log => log.endOffset === endOffset)
+  const latestEpochLogs = logs.filter(log => !log.isOutranked && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
+  const endOffset = Math.max(...latestEpochLogs.map(log => log.endOffset))
+  return latestEpochLogs.filter(log => log.endOffset === endOffset)
 }

@@ -21,26 +21,26 @@ export async function surveyLogs(
   describe: DescribeLogs
 ): Promise<LogReports> {
   const isLive = (nodeId: number): boolean => isAvailable(image, nodeId)
-  const surveyed = partitions.flatMap(({ topicId, index }) => {
+  const liveReplicas = partitions.flatMap(({ topicId, index }) => {
     const { leader, leaderEpoch = -1, replicas = [] } = image.topicById(topicId)?.partitions[index] ?? {}
     return leader === -1 ? replicas.filter(isLive).map(nodeId => ({ nodeId, topicId, index, leaderEpoch })) : []
   })
-  const found = new Map<string, { readonly brokerEpoch: number; readonly report: LogReport }>()
-  const requests = [...Map.groupBy(surveyed, ({ nodeId }) => nodeId)].map(async ([nodeId, hosted]) => {
-    const names = hosted.map(({ topicId, index }) => ({ topicId, index }))
+  const reportsByReplica = new Map<string, { readonly brokerEpoch: number; readonly report: LogReport }>()
+  const requests = [...Map.groupBy(liveReplicas, ({ nodeId }) => nodeId)].map(async ([nodeId, hostedReplicas]) => {
+    const names = hostedReplicas.map(({ topicId, index }) => ({ topicId, index }))
     const { brokerEpoch = -1, reports = [] } = (await describe(nodeId, names)) ?? {}
     if (isFaultAt('a log report is lost')) return
-    for (const [at, replica] of hosted.entries()) {
+    for (const [at, replica] of hostedReplicas.entries()) {
       const report = reports[at] ?? null
-      if (report !== null) found.set(keyOf(replica), { brokerEpoch, report })
+      if (report !== null) reportsByReplica.set(keyOf(replica), { brokerEpoch, report })
     }
   })
   await Promise.all(requests)
-  // A report holds until the partition has had a leader again, or the broker has restarted.
+  // A report stays valid until the partition has had another leader, or the broker has restarted.
   return (topicId, { index, leaderEpoch, replicas }) => {
     const reports = new Map<number, LogReport>()
     for (const nodeId of replicas.filter(isLive)) {
-      const entry = found.get(keyOf({ nodeId, topicId, index, leaderEpoch }))
+      const entry = reportsByReplica.get(keyOf({ nodeId, topicId, index, leaderEpoch }))
       if (entry !== undefined && entry.brokerEpoch === image.brokers.get(nodeId)?.epoch)
         reports.set(nodeId, entry.report)
     }

@@ -12,8 +12,8 @@ import { nextVoter } from './quorum/quorum-size.ts'
 
 const TICK_MS = 100
 /**
- * After so many checks without progress in applying metadata, a controller transfers its leadership, and a broker
- * rejects clients. A process pause adds only one check.
+ * The interval of the checks for stalled metadata, and the numbers of failed checks after which a controller transfers
+ * its leadership and a broker rejects clients. A process pause counts as only one check.
  */
 const STALL = { checkMs: 500, transferChecks: 4, rejectChecks: 6 }
 /** Without contact for this long, a member is down even if its connection is open. */
@@ -67,13 +67,13 @@ export class Membership {
     })
   }
 
-  /** See Peers. */
+  /** Whether this broker has lost the controller, and a majority of voters may have moved its leaderships. */
   get mayBeFenced(): boolean {
     if (!this.#quorumLoss.isLost) return false
     const { quorum, network, memberId } = this.#options
     const { voters } = quorum.status
-    const others = voters.map(peerIdOf).filter(id => id !== memberId && network.lastContactOf(id) !== 'gone')
-    return others.length > voters.length / 2
+    const otherVoters = voters.map(peerIdOf).filter(id => id !== memberId && network.lastContactOf(id) !== 'gone')
+    return otherVoters.length > voters.length / 2
   }
 
   start(): void {
@@ -143,7 +143,7 @@ export class Membership {
     return quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0
   }
 
-  /** A full disk can still be read, and the consumers of a partition with one replica have no other broker. */
+  /** Whether this broker's disk is full and it leads a single-replica partition, which consumers can still read. */
   #servesFromFullDisk(): boolean {
     const { quorum, store, nodeId } = this.#options
     if (!quorum.isOutOfSpace) return false
@@ -199,8 +199,9 @@ export class Membership {
     const { quorum, network } = this.#options
     if (quorum.members.length < 2) return
     for (const { id, address } of quorum.members) {
-      const now = network.addressOf(id)
-      if (now !== null && now !== address) await quorum.changeMembers({ kind: 'move', member: { id, address: now } })
+      const currentAddress = network.addressOf(id)
+      if (currentAddress !== null && currentAddress !== address)
+        await quorum.changeMembers({ kind: 'move', member: { id, address: currentAddress } })
     }
   }
 
@@ -232,19 +233,19 @@ export class Membership {
   }
 }
 
-/** The next tick or the next controller continues the work. */
+/** Ignores a rejected proposal, because the next tick or the next controller retries the change. */
 function ignoreProposalError(error: unknown): void {
   if (!(error instanceof ProposalRefused)) throw error
 }
 
-/** A replica may not have responded, or its log directory may be usable again; neither changes the metadata. */
+/** Elections are also retried on a timer, because a replica or its disk can recover without a metadata change. */
 const ELECTION_RETRY_MS = 1_000
 
 /** Schedules the active controller's elections for partitions without a leader. */
 class LeaderRecovery {
   readonly #options: MemberContext
-  #index = -1
-  #retryMs = Number.POSITIVE_INFINITY
+  #lastCheckedIndex = -1
+  #nextRetryMs = Number.POSITIVE_INFINITY
   #isRunning = false
 
   constructor(options: MemberContext) {
@@ -256,12 +257,13 @@ class LeaderRecovery {
    */
   tick(): void {
     const { clock, store, cluster } = this.#options
-    if (this.#isRunning || (store.knownIndex === this.#index && clock.monotonicMs() < this.#retryMs)) return
-    this.#index = store.knownIndex
+    if (this.#isRunning || (store.knownIndex === this.#lastCheckedIndex && clock.monotonicMs() < this.#nextRetryMs))
+      return
+    this.#lastCheckedIndex = store.knownIndex
     this.#isRunning = true
     void cluster.recoverLeaders().then(hadLeaderless => {
       this.#isRunning = false
-      this.#retryMs = hadLeaderless ? clock.monotonicMs() + ELECTION_RETRY_MS : Number.POSITIVE_INFINITY
+      this.#nextRetryMs = hadLeaderless ? clock.monotonicMs() + ELECTION_RETRY_MS : Number.POSITIVE_INFINITY
     })
   }
 }

@@ -50,7 +50,7 @@ export class MinInSyncPolicy {
    * `eligible` that a leader no longer waits for.
    */
   forController(topic: TopicImage): MinInSyncSetting {
-    return this.#lowest(topic.configs.get(MIN_IN_SYNC), NONE_PENDING)
+    return this.#lowestSetting(topic.configs.get(MIN_IN_SYNC), NONE_PENDING)
   }
 
   /** The default to store with a new topic; null: none. */
@@ -61,16 +61,18 @@ export class MinInSyncPolicy {
   /** The records to commit together with these config records, so that `eligible` is never stale. */
   effectsOf(records: readonly MetadataRecord[]): readonly MetadataRecord[] {
     const { image } = this.#options
-    const pending = new Map<string, MinInSyncSetting>()
+    const pendingSettings = new Map<string, MinInSyncSetting>()
     const topicChanges = new Map<string, ConfigRecord>()
     for (const record of records) {
       if (record.type !== 'config' || record.key !== MIN_IN_SYNC) continue
-      if (record.resource === 'broker') pending.set(record.name, parseMinInSync(record.value))
+      if (record.resource === 'broker') pendingSettings.set(record.name, parseMinInSync(record.value))
       else if (record.resource === 'topic') topicChanges.set(record.name, record)
     }
     const topics =
-      pending.size > 0 ? [...image.topics()] : [...topicChanges.keys()].flatMap(name => image.topicByName(name) ?? [])
-    return topics.flatMap(topic => this.#align(topic, pending, topicChanges.get(topic.name)))
+      pendingSettings.size > 0
+        ? [...image.topics()]
+        : [...topicChanges.keys()].flatMap(name => image.topicByName(name) ?? [])
+    return topics.flatMap(topic => this.#reconcileTopic(topic, pendingSettings, topicChanges.get(topic.name)))
   }
 
   /**
@@ -78,22 +80,26 @@ export class MinInSyncPolicy {
    * raised feature level, or a change by an older controller.
    */
   corrections(): readonly MetadataRecord[] {
-    return [...this.#options.image.topics()].flatMap(topic => this.#align(topic, NONE_PENDING, undefined))
+    return [...this.#options.image.topics()].flatMap(topic => this.#reconcileTopic(topic, NONE_PENDING, undefined))
   }
 
-  #align(topic: TopicImage, pending: PendingSettings, change: ConfigRecord | undefined): MetadataRecord[] {
+  #reconcileTopic(
+    topic: TopicImage,
+    pendingSettings: PendingSettings,
+    change: ConfigRecord | undefined
+  ): MetadataRecord[] {
     const records: MetadataRecord[] = []
     let value = change === undefined ? (topic.configs.get(MIN_IN_SYNC) ?? null) : change.value
     const isExplicit = value !== null && (change !== undefined || topic.automatic?.has(MIN_IN_SYNC) !== true)
-    const stored = isExplicit ? value : this.#nextStored(topic, value, pending)
-    if (stored !== value) {
-      value = stored
+    const storedValue = isExplicit ? value : this.#nextStoredDefault(topic, value, pendingSettings)
+    if (storedValue !== value) {
+      value = storedValue
       const record = { type: 'config', resource: 'topic', name: topic.name, key: MIN_IN_SYNC, value } as const
       records.push(value === null ? record : { ...record, isAutomatic: true })
     }
-    // A newer leader commits nothing until it has released the eligible replicas itself.
+    // From protocol version 1, a leader commits nothing until it has cleared the ELR itself.
     if (!this.#options.hasOlderBrokers()) return records
-    const setting = this.#lowest(value, pending)
+    const setting = this.#lowestSetting(value, pendingSettings)
     for (const partition of topic.partitions) {
       if ((partition.eligible?.length ?? 0) === 0) continue
       const next = withMinInSync(partition, setting)
@@ -103,31 +109,38 @@ export class MinInSyncPolicy {
   }
 
   /** A stored default is removed only where that lowers no broker's minimum, or where an operator has asked for it. */
-  #nextStored({ partitions }: TopicImage, stored: string | null, pending: PendingSettings): string | null {
+  #nextStoredDefault(
+    { partitions }: TopicImage,
+    storedValue: string | null,
+    pendingSettings: PendingSettings
+  ): string | null {
     if (!this.#options.hasOlderBrokers()) return null
     const factors = partitions.map(replicationFactorOf)
-    if (stored === null) {
+    if (storedValue === null) {
       return this.#defaultFor(
         factors.reduce((a, b) => Math.min(a, b)),
-        pending
+        pendingSettings
       )
     }
-    const clusterWide = this.#dynamic(ALL_BROKERS, pending)
-    const isReplaced = clusterWide !== null && (pending.has(ALL_BROKERS) || clusterWide >= Number(stored))
-    return isReplaced || factors.every(factor => defaultMinInSync(factor) === 1) ? null : stored
+    const clusterSetting = this.#dynamicSetting(ALL_BROKERS, pendingSettings)
+    const isReplaced =
+      clusterSetting !== null && (pendingSettings.has(ALL_BROKERS) || clusterSetting >= Number(storedValue))
+    return isReplaced || factors.every(factor => defaultMinInSync(factor) === 1) ? null : storedValue
   }
 
-  #defaultFor(replicationFactor: number, pending: PendingSettings): string | null {
+  #defaultFor(replicationFactor: number, pendingSettings: PendingSettings): string | null {
     const { hasOlderBrokers, nodeId } = this.#options
     const value = defaultMinInSync(replicationFactor)
-    return hasOlderBrokers() && value > 1 && this.#brokerSetting(nodeId, pending) === null ? String(value) : null
+    return hasOlderBrokers() && value > 1 && this.#brokerSetting(nodeId, pendingSettings) === null
+      ? String(value)
+      : null
   }
 
-  #lowest(topicValue: string | null | undefined, pending: PendingSettings): MinInSyncSetting {
+  #lowestSetting(topicValue: string | null | undefined, pendingSettings: PendingSettings): MinInSyncSetting {
     const { image, nodeId, hasOlderBrokers } = this.#options
-    const own = parseMinInSync(topicValue)
-    if (own !== null) return own
-    const settings = [nodeId, ...image.brokers.keys()].map(id => this.#brokerSetting(id, pending))
+    const topicSetting = parseMinInSync(topicValue)
+    if (topicSetting !== null) return topicSetting
+    const settings = [nodeId, ...image.brokers.keys()].map(id => this.#brokerSetting(id, pendingSettings))
     if (settings.includes(1)) return 1
     // The computed default is at most 2, and an older leader uses 1 instead.
     if (settings.includes(null)) return hasOlderBrokers() ? 1 : null
@@ -135,12 +148,18 @@ export class MinInSyncPolicy {
   }
 
   /** The static settings of other brokers are not in the metadata; they are assumed to equal this broker's. */
-  #brokerSetting(nodeId: number, pending: PendingSettings): MinInSyncSetting {
-    return this.#dynamic(String(nodeId), pending) ?? this.#dynamic(ALL_BROKERS, pending) ?? this.#options.staticSetting
+  #brokerSetting(nodeId: number, pendingSettings: PendingSettings): MinInSyncSetting {
+    return (
+      this.#dynamicSetting(String(nodeId), pendingSettings) ??
+      this.#dynamicSetting(ALL_BROKERS, pendingSettings) ??
+      this.#options.staticSetting
+    )
   }
 
-  #dynamic(name: string, pending: PendingSettings): MinInSyncSetting {
-    const next = pending.get(name)
-    return next === undefined ? parseMinInSync(this.#options.image.configsOf('broker', name).get(MIN_IN_SYNC)) : next
+  #dynamicSetting(name: string, pendingSettings: PendingSettings): MinInSyncSetting {
+    const pendingSetting = pendingSettings.get(name)
+    return pendingSetting === undefined
+      ? parseMinInSync(this.#options.image.configsOf('broker', name).get(MIN_IN_SYNC))
+      : pendingSetting
   }
 }

@@ -2,7 +2,9 @@
 
 /** The response to a joining broker that requests a node id, or wants to use its configured one. */
 export type Admission =
-  /** `absent` accompanies a new id, because the broker may be one of those members. Earlier releases omit it. */
+  /**
+   * A newly assigned id comes with the disconnected members, which may include the requester. Older releases omit them.
+   */
   | { readonly nodeId: number; readonly absent?: readonly AbsentMember[] }
   /** The id is in use. */
   | { readonly problem: string }
@@ -31,16 +33,17 @@ export function readAdmission(response: string): Admission | null {
 }
 
 /** How long an assigned id is reserved for a broker that has not joined yet. */
-const RESERVED_MS = 60_000
+const RESERVATION_MS = 60_000
 
 export class NodeIds {
-  readonly #reservedMs = new Map<number, number>()
+  readonly #reservedSinceMs = new Map<number, number>()
 
   /** Reserves the id after the highest known or reserved one. */
-  next(known: Iterable<number>, nowMs: number): number {
-    for (const [id, sinceMs] of this.#reservedMs) if (nowMs - sinceMs > RESERVED_MS) this.#reservedMs.delete(id)
-    const id = Math.max(-1, ...known, ...this.#reservedMs.keys()) + 1
-    this.#reservedMs.set(id, nowMs)
+  next(knownIds: Iterable<number>, nowMs: number): number {
+    for (const [id, sinceMs] of this.#reservedSinceMs)
+      if (nowMs - sinceMs > RESERVATION_MS) this.#reservedSinceMs.delete(id)
+    const id = Math.max(-1, ...knownIds, ...this.#reservedSinceMs.keys()) + 1
+    this.#reservedSinceMs.set(id, nowMs)
     return id
   }
 }

@@ -26,14 +26,15 @@ export function findViolation(
 ): Violation | null {
   const newTopics = new Map<string, string>()
   /** The state after earlier records of the batch. */
-  const latest = new Map<string, PartitionImage>()
+  const latestStates = new Map<string, PartitionImage>()
   for (const record of records) {
     if (record.type === 'topic') newTopics.set(record.id, record.name)
     if (record.type !== 'partition') continue
     const { topicId, index } = record
     const topic = image.topicById(topicId)
     const name = topic?.name ?? newTopics.get(topicId)
-    const stateOf = (at: number): PartitionImage | undefined => latest.get(`${topicId}/${at}`) ?? topic?.partitions[at]
+    const stateOf = (partitionIndex: number): PartitionImage | undefined =>
+      latestStates.get(`${topicId}/${partitionIndex}`) ?? topic?.partitions[partitionIndex]
     const before = stateOf(index)
     let reason: string | null
     if (name === undefined) reason = 'the topic does not exist'
@@ -41,7 +42,7 @@ export function findViolation(
     else if (before === undefined) reason = structureViolation(record)
     else reason = changeViolation(before, record, { event, minInSync: topic === undefined ? null : minInSync(topic) })
     if (reason !== null) return { topic: name ?? topicId, partition: index, reason }
-    latest.set(`${topicId}/${index}`, record)
+    latestStates.set(`${topicId}/${index}`, record)
   }
   return null
 }
@@ -53,9 +54,9 @@ export function changeViolation(
   { event, minInSync }: { readonly event: ControllerEvent; readonly minInSync: MinInSyncSetting }
 ): string | null {
   // A state that was stored without this check must not block a failover.
-  const structure = structureViolation(before) === null ? structureViolation(after) : null
+  const structureProblem = structureViolation(before) === null ? structureViolation(after) : null
   return (
-    structure ??
+    structureProblem ??
     epochViolation(before, after) ??
     completenessViolation(before, after, event) ??
     reassignmentViolation(before, after, minInSync)
@@ -83,12 +84,13 @@ function epochViolation(before: PartitionImage, after: PartitionImage): string |
  * logs, or an unclean election is recorded.
  */
 function completenessViolation(before: PartitionImage, after: PartitionImage, event: ControllerEvent): string | null {
-  const [was, is] = [completeReplicas(before), completeReplicas(after)]
-  if (was.length > 0 && is.length === 0) return `it would lose its last complete replica (${was.join(', ')})`
+  const [completeBefore, completeAfter] = [completeReplicas(before), completeReplicas(after)]
+  if (completeBefore.length > 0 && completeAfter.length === 0)
+    return `it would lose its last complete replica (${completeBefore.join(', ')})`
   if (event === 'alter_in_sync' && before.leader !== -1) return null
   const isElected = event === 'recover_leaders' || (after.uncleanEpoch ?? -1) > (before.uncleanEpoch ?? -1)
-  const unproven = is.find(id => !was.includes(id) && !(isElected && id === after.leader))
-  return unproven === undefined ? null : `broker ${unproven} may lack committed records`
+  const unprovenReplica = completeAfter.find(id => !completeBefore.includes(id) && !(isElected && id === after.leader))
+  return unprovenReplica === undefined ? null : `broker ${unprovenReplica} may lack committed records`
 }
 
 /** Only a replica that was being added and has not caught up can be dropped at any time. */
@@ -97,10 +99,11 @@ function reassignmentViolation(
   after: PartitionImage,
   minInSync: MinInSyncSetting
 ): string | null {
-  const [was, is] = [originalReplicas(before), originalReplicas(after)]
-  const isCompleted = was.length !== is.length || was.some(id => !is.includes(id))
+  const [replicasBefore, replicasAfter] = [originalReplicas(before), originalReplicas(after)]
+  const isCompleted =
+    replicasBefore.length !== replicasAfter.length || replicasBefore.some(id => !replicasAfter.includes(id))
   const removesComplete = completeReplicas(before).some(id => !after.replicas.includes(id))
-  const needed = effectiveMinInSync(minInSync, after)
-  if (!(isCompleted || removesComplete) || after.isr.length >= needed) return null
-  return `the reassignment would leave ${after.isr.length} in-sync replica(s), and the minimum is ${needed}`
+  const minIsrSize = effectiveMinInSync(minInSync, after)
+  if (!(isCompleted || removesComplete) || after.isr.length >= minIsrSize) return null
+  return `the reassignment would leave ${after.isr.length} in-sync replica(s), and the minimum is ${minIsrSize}`
 }

@@ -23,31 +23,31 @@ export function placeReplicas(options: {
   // Otherwise the loop below would never end and block the event loop.
   assert(brokers.length > 0 && replicationFactor <= brokers.length + away.length, 'there are brokers for all replicas')
   return Array.from({ length: count }, (_, i) => {
-    const at = start + i
-    const leader = brokers[at % brokers.length] as Candidate
-    const others = brokers.length - 1
-    const shift = Math.floor(at / brokers.length)
-    const rest = Array.from({ length: others }, (__, step) => {
-      return brokers[(at + 1 + ((shift + step) % others)) % brokers.length] as Candidate
+    const position = start + i
+    const leader = brokers[position % brokers.length] as Candidate
+    const otherBrokerCount = brokers.length - 1
+    const shift = Math.floor(position / brokers.length)
+    const followerCandidates = Array.from({ length: otherBrokerCount }, (__, step) => {
+      return brokers[(position + 1 + ((shift + step) % otherBrokerCount)) % brokers.length] as Candidate
     })
-    rest.push(...away.map((__, step) => away[(at + step) % away.length] as Candidate))
-    const chosen = [leader]
-    while (chosen.length < replicationFactor) {
-      const isElsewhere = ({ rack }: Candidate): boolean => !chosen.some(other => other.rack === rack)
-      const next = Math.max(0, rest.findIndex(isElsewhere))
-      chosen.push(...rest.splice(next, 1))
+    followerCandidates.push(...away.map((__, step) => away[(position + step) % away.length] as Candidate))
+    const replicas = [leader]
+    while (replicas.length < replicationFactor) {
+      const isInUnusedRack = ({ rack }: Candidate): boolean => !replicas.some(other => other.rack === rack)
+      const nextIndex = Math.max(0, followerCandidates.findIndex(isInUnusedRack))
+      replicas.push(...followerCandidates.splice(nextIndex, 1))
     }
-    return chosen.map(({ nodeId }) => nodeId)
+    return replicas.map(({ nodeId }) => nodeId)
   })
 }
 
 /** Interleaves brokers by rack, so that neighbours are in different racks. */
 function interleaveRacks(brokers: readonly Candidate[]): readonly Candidate[] {
-  const seen = new Map<string | null, number>()
-  const turns = brokers.map(broker => {
-    const turn = seen.get(broker.rack) ?? 0
-    seen.set(broker.rack, turn + 1)
+  const countByRack = new Map<string | null, number>()
+  const rankedBrokers = brokers.map(broker => {
+    const turn = countByRack.get(broker.rack) ?? 0
+    countByRack.set(broker.rack, turn + 1)
     return { broker, turn }
   })
-  return turns.sort((one, other) => one.turn - other.turn).map(({ broker }) => broker)
+  return rankedBrokers.sort((a, b) => a.turn - b.turn).map(({ broker }) => broker)
 }

@@ -56,7 +56,7 @@ export function entityOf(parts: readonly EntityPart[]): QuotaEntity | string {
 }
 
 function problemOf({ key, value, remove }: QuotaAlteration['ops'][number]): string | null {
-  if (!QUOTA_KEYS.some(known => known === key))
+  if (!QUOTA_KEYS.some(quotaKey => quotaKey === key))
     return `there is no quota "${key}"; the quotas are ${QUOTA_KEYS.join(', ')}`
   if (remove || (Number.isFinite(value) && value > 0)) return null
   return `quota ${key} must be greater than 0`

@@ -6,20 +6,20 @@ import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
 import { completeReplicas, type ElectionContext, elect, eligibleAfter, withChange } from './election.ts'
 
 /**
- * Starts a reassignment, or gives a running one another target. A replica that the earlier target added and that has
- * all committed records may be the only one that does. It stays until the end, in both `adding` and `removing`.
+ * Starts a reassignment, or changes the target of a running reassignment. A replica that the earlier target added may
+ * be the only replica with all committed records. If it has them, it stays until the end, in `adding` and `removing`.
  */
 export function reassign(
   partition: PartitionImage,
   target: readonly number[],
   context: ElectionContext
 ): PartitionImage {
-  const original = originalReplicas(partition)
-  const abandoned = completeReplicas(partition).filter(id => !original.includes(id) && !target.includes(id))
-  const adding = [...target.filter(nodeId => !original.includes(nodeId)), ...abandoned]
-  const removing = [...original.filter(nodeId => !target.includes(nodeId)), ...abandoned]
-  const moved = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, context)
-  return finishReassignment(moved, context)
+  const originalIds = originalReplicas(partition)
+  const abandonedReplicas = completeReplicas(partition).filter(id => !originalIds.includes(id) && !target.includes(id))
+  const adding = [...target.filter(nodeId => !originalIds.includes(nodeId)), ...abandonedReplicas]
+  const removing = [...originalIds.filter(nodeId => !target.includes(nodeId)), ...abandonedReplicas]
+  const updatedPartition = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, context)
+  return finishReassignment(updatedPartition, context)
 }
 
 /** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
@@ -27,8 +27,8 @@ export function cancelReassignment(partition: PartitionImage, context: ElectionC
   if (!isReassigning(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
   const removesComplete = completeReplicas(partition).some(nodeId => !replicas.includes(nodeId))
-  const isTooFew = inSyncAmong(replicas, partition, context) < effectiveMinInSync(context.minInSync, { replicas })
-  if (removesComplete && isTooFew) return 'INVALID_REPLICA_ASSIGNMENT'
+  const isUnderMinIsr = countInSync(replicas, partition, context) < effectiveMinInSync(context.minInSync, { replicas })
+  if (removesComplete && isUnderMinIsr) return 'INVALID_REPLICA_ASSIGNMENT'
   return withReplicas(partition, { replicas, adding: [], removing: [] }, context)
 }
 
@@ -42,11 +42,11 @@ export function finishReassignment(partition: PartitionImage, context: ElectionC
   const { replicas, isr, adding = [], removing = [] } = partition
   const target = replicas.filter(nodeId => !removing.includes(nodeId))
   if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
-  const needed = Math.max(
+  const requiredIsrSize = Math.max(
     effectiveMinInSync(context.minInSync, { replicas: target }),
-    Math.min(target.length, inSyncAmong(originalReplicas(partition), partition, context))
+    Math.min(target.length, countInSync(originalReplicas(partition), partition, context))
   )
-  if (inSyncAmong(target, partition, context) < needed) return partition
+  if (countInSync(target, partition, context) < requiredIsrSize) return partition
   return withReplicas(partition, { replicas: target, adding: [], removing: [] }, context)
 }
 
@@ -73,7 +73,7 @@ export function originalReplicas({ replicas, adding = [] }: PartitionImage): rea
   return replicas.filter(nodeId => !adding.includes(nodeId))
 }
 
-function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, context: ElectionContext): number {
+function countInSync(replicas: readonly number[], { isr }: PartitionImage, context: ElectionContext): number {
   return replicas.filter(nodeId => isr.includes(nodeId) && context.isAvailable(nodeId)).length
 }
 

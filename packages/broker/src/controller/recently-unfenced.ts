@@ -10,7 +10,7 @@ export class RecentlyUnfencedBrokers {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #image: Pick<MetadataImage, 'brokers'>
   /** Each unfenced broker's epoch, and when it was unfenced. */
-  readonly #unfenced = new Map<number, { readonly epoch: number; readonly sinceMs: number }>()
+  readonly #unfencedBrokers = new Map<number, { readonly epoch: number; readonly sinceMs: number }>()
 
   constructor(store: Pick<MetadataStore, 'image' | 'onImage'>, clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock
@@ -24,14 +24,14 @@ export class RecentlyUnfencedBrokers {
   /** How long clients may still be in reconnect backoff for a broker; 0 once that has passed. */
   readonly clientBackoffMs = (nodeId: number): number => {
     const nowMs = this.#clock.monotonicMs()
-    return Math.max(0, (this.#unfenced.get(nodeId)?.sinceMs ?? nowMs) + CLIENT_BACKOFF_MS_MAX - nowMs)
+    return Math.max(0, (this.#unfencedBrokers.get(nodeId)?.sinceMs ?? nowMs) + CLIENT_BACKOFF_MS_MAX - nowMs)
   }
 
   #update(): void {
     const sinceMs = this.#clock.monotonicMs()
     for (const { nodeId, epoch, isFenced } of this.#image.brokers.values()) {
-      if (isFenced) this.#unfenced.delete(nodeId)
-      else if (this.#unfenced.get(nodeId)?.epoch !== epoch) this.#unfenced.set(nodeId, { epoch, sinceMs })
+      if (isFenced) this.#unfencedBrokers.delete(nodeId)
+      else if (this.#unfencedBrokers.get(nodeId)?.epoch !== epoch) this.#unfencedBrokers.set(nodeId, { epoch, sinceMs })
     }
   }
 }

@@ -54,7 +54,7 @@ export function hasOwnSegments(image: MetadataImage): boolean {
   return false
 }
 
-/** Replaces the store `previousId`, unless it has segments. The image shows the outcome. */
+/** Claims `storeId` instead of `previousId`, unless that store has segments. Callers read the result from the image. */
 export function claimStore(
   controller: Controller,
   storeId: string,
@@ -75,8 +75,8 @@ export function recordCut(controller: Controller, storeId: string, lastCutMs: nu
 
 /** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
 export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<ApiError | null> {
-  const expired = { storeId, lastCutMs, isCutExpired: true }
-  return updateStore(controller, expired, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
+  const expiredStore = { storeId, lastCutMs, isCutExpired: true }
+  return updateStore(controller, expiredStore, store => store?.storeId === storeId && store.lastCutMs === lastCutMs)
 }
 
 /** Commits `next` if `isExpected` accepts the committed state of the store. */
@@ -92,28 +92,28 @@ function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord |
   if (partition === undefined) return 'UNKNOWN_TOPIC_ID'
   if (partition.leaderEpoch !== leaderEpoch) return 'FENCED_LEADER_EPOCH'
   if ('storeId' in change && change.storeId !== image.remote.store?.storeId) return 'INVALID_REQUEST'
-  const log = image.remote.logOf(topicId, index) ?? { ...NEVER_TIERED, leaderEpoch }
-  const changed = changedBy(log, change)
-  if (changed === null) return 'INVALID_REQUEST'
+  const log = image.remote.logOf(topicId, index) ?? { ...EMPTY_REMOTE_LOG, leaderEpoch }
+  const changedFields = fieldsChangedBy(log, change)
+  if (changedFields === null) return 'INVALID_REQUEST'
   const { segments: _, sizeBytes: __, ...bounds } = log
-  return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changed }
+  return { type: 'remote-log', topicId, index, ...bounds, added: [], ...changedFields }
 }
 
-const NEVER_TIERED = { startOffset: 0, endOffset: 0, sequence: 0, segments: [], sizeBytes: 0 }
+const EMPTY_REMOTE_LOG = { startOffset: 0, endOffset: 0, sequence: 0, segments: [], sizeBytes: 0 }
 
-type Changed = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
+type ChangedFields = Partial<RemoteBounds & Pick<RemoteLogRecord, 'added' | 'copiedOffset'>>
 
-function changedBy(log: RemoteLog, change: RemoteChange): Changed | null {
+function fieldsChangedBy(log: RemoteLog, change: RemoteChange): ChangedFields | null {
   const { leaderEpoch } = change
   const sequence = log.sequence + 1
   switch (change.kind) {
     case 'append': {
       const { segment } = change
       const { baseOffset, endOffset } = segment
-      // A first segment may begin below the start, with the batch that the start lies in.
+      // The first segment may begin below the log start offset, with the batch that contains that offset.
       const isFirst = log.segments.length === 0
-      const fits = isFirst ? endOffset > log.endOffset : baseOffset === log.endOffset
-      if (!fits || segment.sequence !== log.sequence || endOffset <= baseOffset) return null
+      const extendsLog = isFirst ? endOffset > log.endOffset : baseOffset === log.endOffset
+      if (!extendsLog || segment.sequence !== log.sequence || endOffset <= baseOffset) return null
       const startOffset = isFirst ? Math.max(baseOffset, log.startOffset) : log.startOffset
       return { startOffset, endOffset, sequence, leaderEpoch, added: [segment] }
     }

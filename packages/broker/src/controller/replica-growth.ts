@@ -15,7 +15,7 @@ export interface ReplicaGrowthOptions {
 export class ReplicaGrowth {
   readonly #options: ReplicaGrowthOptions
   /** Per topic: its lowest replication factor, and the number of brokers, at the last check. */
-  readonly #known = new Map<string, { readonly factorMin: number; readonly brokers: number }>()
+  readonly #lastCheckByTopic = new Map<string, { readonly factorMin: number; readonly brokers: number }>()
 
   constructor(options: ReplicaGrowthOptions) {
     this.#options = options
@@ -28,7 +28,7 @@ export class ReplicaGrowth {
       const topic = image.topicByName(name)
       const underReplicated =
         topic?.partitions.filter(each => !isReassigning(each) && each.replicas.length < replicationFactor) ?? []
-      if (topic === undefined || this.#isShrunk(topic) || underReplicated.length === 0) continue
+      if (topic === undefined || this.#wasFactorLowered(topic) || underReplicated.length === 0) continue
       const indexes = new Set(underReplicated.map(({ index }) => index))
       const plan = planReplicas({
         partitions: this.#allPartitions(),
@@ -38,8 +38,8 @@ export class ReplicaGrowth {
         isSpread: false
       })
       // A replica that is temporarily down is not replaced.
-      const grown = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
-      reassignments.push(...grown.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
+      const expansions = plan.filter(({ replicas, target }) => replicas.every(nodeId => target.includes(nodeId)))
+      reassignments.push(...expansions.map(({ index, target }) => ({ topicId: topic.id, index, replicas: target })))
     }
     if (reassignments.length > 0) await cluster.reassign(reassignments)
   }
@@ -48,20 +48,20 @@ export class ReplicaGrowth {
    * An operator has lowered the replication factor, perhaps to decommission a broker. Holds until the broker count
    * changes.
    */
-  #isShrunk({ name, partitions }: TopicImage): boolean {
+  #wasFactorLowered({ name, partitions }: TopicImage): boolean {
     const factorMin = Math.min(...partitions.map(({ replicas, adding = [] }) => replicas.length - adding.length))
     const brokers = this.#options.image.brokers.size
-    const known = this.#known.get(name)
-    if (known !== undefined && factorMin < known.factorMin && brokers === known.brokers) return true
-    this.#known.set(name, { factorMin, brokers })
+    const lastCheck = this.#lastCheckByTopic.get(name)
+    if (lastCheck !== undefined && factorMin < lastCheck.factorMin && brokers === lastCheck.brokers) return true
+    this.#lastCheckByTopic.set(name, { factorMin, brokers })
     return false
   }
 
   #allPartitions(): HeldPartition[] {
-    const all: HeldPartition[] = []
+    const allPartitions: HeldPartition[] = []
     for (const { name: topic, partitions } of this.#options.image.topics()) {
-      for (const { index, replicas } of partitions) all.push({ topic, index, replicas })
+      for (const { index, replicas } of partitions) allPartitions.push({ topic, index, replicas })
     }
-    return all
+    return allPartitions
   }
 }

@@ -27,14 +27,14 @@ export function alterScramUsers(
     'alter_scram_users',
     () => {
       const results = new Map<string, ApiError>()
-      const seen = new Set<string>()
+      const seenKeys = new Set<string>()
       for (const change of changes) {
         const { user, mechanism } = change
         const key = `${mechanism} ${user}`
-        const rejection = seen.has(key)
+        const rejection = seenKeys.has(key)
           ? apiError('DUPLICATE_RESOURCE', 'the request has more than one change for this user and mechanism')
           : problemOf(controller, change)
-        seen.add(key)
+        seenKeys.add(key)
         if (rejection !== null && !results.has(user)) results.set(user, rejection)
       }
       const records = changes.filter(({ user }) => !results.has(user)).map(recordOf)

@@ -20,7 +20,7 @@ export interface Coordinators {
   /** Loads and unloads shards. Called once the partitions are open, and after every leadership change. */
   onLeadershipChange(): void
   /**
-   * After a time skip: resolves when all state that has expired is removed, and that is committed. Rejects with
+   * Called after broker time is advanced. Resolves when the removal of all expired state is committed. Rejects with
    * CoordinatorError while a shard is loading or moving.
    */
   catchUp(): Promise<void>

@@ -7,7 +7,7 @@ interface MetadataAccess {
   readonly peers: { isUpToDate(): Promise<boolean> }
 }
 
-/** Null if another broker leads the partition. For an unknown partition, it first catches up with the metadata. */
+/** Waits until the metadata is applied, after catching up if the partition is unknown. Null if another broker leads. */
 export function pendingLeadership({ nodeId, controller, peers }: MetadataAccess, topic: string, index: number) {
   const leader = controller.image.topicByName(topic)?.partitions[index]?.leader
   if (leader !== undefined && leader !== nodeId) return null

@@ -25,7 +25,7 @@ export interface DirectoryInput {
   readonly readFile: ReadFile
 }
 
-/** Kafka's data counts as data: the broker then rejects the directory, instead of starting empty beside it. */
+/** A directory with Kafka's data can be chosen too, so that startup fails instead of using an empty directory. */
 export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
   const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
@@ -37,7 +37,7 @@ export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
   if (hasOwnData(preset) && !effectiveDirectories().some(hasOwnData)) {
-    // Earlier releases ignored the variables and Kafka's file, and their data must stay in use.
+    // Earlier releases ignored Kafka's variables and file. The data that those releases wrote must stay in use.
     for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
     if (hasKafkaFile) image.set('log.dirs', preset)
     if (effectiveDirectories().includes(preset))
@@ -47,12 +47,14 @@ export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput
   const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !effectiveDirectories().includes(path))
   if (hasImageVolume && !effectiveDirectories().some(hasData)) image.settings.delete('log.dir')
   if (lookup('log.dirs') === '' && lookup('log.dir') === '' && !hasData(preset)) {
-    const chosen = volumes.find(hasData) ?? volumes[0]
-    if (chosen !== undefined) image.setDefault('log.dirs', chosen)
+    const dataVolume = volumes.find(hasData) ?? volumes[0]
+    if (dataVolume !== undefined) image.setDefault('log.dirs', dataVolume)
   }
   for (const path of volumes.filter(each => !effectiveDirectories().includes(each))) {
-    const what = holdsKafkaData(path, file => image.exists(file)) ? 'holds Apache Kafka data' : 'is a data volume'
-    image.notes.push(`${path} ${what}, but is not used: log.dirs is ${effectiveDirectories().join(',')}`)
+    const description = holdsKafkaData(path, file => image.exists(file))
+      ? 'holds Apache Kafka data'
+      : 'is a data volume'
+    image.notes.push(`${path} ${description}, but is not used: log.dirs is ${effectiveDirectories().join(',')}`)
   }
 }
 

@@ -38,15 +38,15 @@ const LOCAL_ADMIN = '127.0.0.1:8080'
 export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): ImageSettings {
   const { environment, readFile, preset, file, hasKafkaFile, overrides } = input
   const image = new ImageVariables(environment, readFile)
-  const overriding = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
+  const overrideOf = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
   const lookup: Lookup = name =>
-    overriding(name) ?? image.settings.get(name)?.text ?? textIn([file], name) ?? image.defaults.get(name)?.text ?? ''
+    overrideOf(name) ?? image.settings.get(name)?.text ?? textIn([file], name) ?? image.defaults.get(name)?.text ?? ''
   const listeners = image.names.filter(name => name.endsWith('_LISTENERS')).map(name => image.text(name))
   readSettings(image, listenerNamesIn([lookup('listeners'), ...listeners].join(',')))
   for (const variable of ['KAFKA_CLUSTER_ID', 'CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']) {
-    const found = image.textOrFile(variable)
+    const clusterId = image.textOrFile(variable)
     // Kafka accepts Base64 with padding.
-    image.set('cluster.id', found.text.replace(/=+$/, ''), found.variable)
+    image.set('cluster.id', clusterId.text.replace(/=+$/, ''), clusterId.variable)
   }
   deriveListeners(image, lookup, hasKafkaFile)
   checkTopology(image, lookup, hasKafkaFile)
@@ -58,18 +58,25 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
   }
 
   // An overridden value is not checked, so that a STREAMBUS_ variable can replace an unsupported one.
-  const settings = [...image.settings.values()].filter(({ name }) => overriding(name) === undefined)
+  const settings = [...image.settings.values()].filter(({ name }) => overrideOf(name) === undefined)
   const defaults = [...image.defaults.values()].filter(({ name, text }) => lookup(name) === text)
   const rules = { allowsDuplicates: true }
   const layers = {
     defaults: classifyEntries(defaults, rules, diagnostics),
     variables: classifyEntries(settings, rules, diagnostics)
   }
-  const effective = settings.filter(({ name }) => !layers.variables.ignored.has(name) || QUORUM_SETTINGS.test(name))
-  const used = new Set([...image.used, ...[...effective, ...defaults].flatMap(({ variables }) => variables)])
-  const overridden = [...image.settings.values()].filter(entry => !settings.includes(entry))
+  const effectiveSettings = settings.filter(
+    ({ name }) => !layers.variables.ignored.has(name) || QUORUM_SETTINGS.test(name)
+  )
+  const usedVariables = new Set([
+    ...image.used,
+    ...[...effectiveSettings, ...defaults].flatMap(({ variables }) => variables)
+  ])
+  const overriddenSettings = [...image.settings.values()].filter(entry => !settings.includes(entry))
   diagnostics.problems.push(...new Set(image.problems))
-  diagnostics.notes.push(...report(image.names, used, new Set(overridden.flatMap(({ variables }) => variables))))
+  diagnostics.notes.push(
+    ...variableNotes(image.names, usedVariables, new Set(overriddenSettings.flatMap(({ variables }) => variables)))
+  )
   diagnostics.notes.push(...image.notes)
   return { ...layers, scramUsers }
 }
@@ -77,7 +84,7 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
 /** Returns the initial SCRAM users. */
 function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaFile }: ImageInput): readonly string[] {
   const protocols = [...listenerProtocols(lookup)]
-  const using = (layer: string): readonly string[] =>
+  const listenersUsing = (layer: string): readonly string[] =>
     protocols.filter(([, protocol]) => protocol.includes(layer)).map(([name]) => name)
   const isSecured = protocols.some(([, protocol]) => protocol !== 'PLAINTEXT')
   if (!isSecured && /^(no|false|0)$/i.test(image.text('ALLOW_PLAINTEXT_LISTENER'))) {
@@ -95,12 +102,12 @@ function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaF
       )
     }
   }
-  readTls(image, using('SSL'))
-  return readSasl(image, using('SASL'), lookup)
+  readTls(image, listenersUsing('SSL'))
+  return readSasl(image, listenersUsing('SASL'), lookup)
 }
 
 /** Lists the used, overridden and ignored variables, by name only, because any value may be a secret. */
-function report(names: readonly string[], used: ReadonlySet<string>, overridden: ReadonlySet<string>): string[] {
+function variableNotes(names: readonly string[], used: ReadonlySet<string>, overridden: ReadonlySet<string>): string[] {
   const groups = Object.groupBy(names, name => {
     if (overridden.has(name)) return 'overridden'
     return used.has(name) ? 'used' : 'ignored'

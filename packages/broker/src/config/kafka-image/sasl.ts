@@ -14,19 +14,19 @@ export function readSasl(image: ImageVariables, listeners: readonly string[], lo
   if (image.isBitnami) image.setDefault('sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const file = jaasFile(image)
   // The derived settings have a listener prefix, so they would override an explicit setting without one.
-  const open = lookup('sasl.jaas.config') === '' ? listeners : []
-  if (file !== null) readJaasFile(image, file, open)
+  const targetListeners = lookup('sasl.jaas.config') === '' ? listeners : []
+  if (file !== null) readJaasFile(image, file, targetListeners)
   if (!image.isBitnami) return []
   const users = clientUsers(image)
   if (users.length === 0 && file === null) {
     image.notes.push("KAFKA_CLIENT_PASSWORDS is not set, and Bitnami's default user is not created")
   }
-  const interBroker = (lookup('inter.broker.listener.name') || 'INTERNAL').toUpperCase()
-  for (const listener of file === null ? open : []) {
-    const all = listener === interBroker ? [...users, ...interBrokerUser(image)] : users
-    const options = all.map(({ name, password }) => `${quoted(`user_${name}`)}=${quoted(password)}`)
-    if (all.length === 0) continue
-    const variables = all.flatMap(user => user.variables)
+  const interBrokerListener = (lookup('inter.broker.listener.name') || 'INTERNAL').toUpperCase()
+  for (const listener of file === null ? targetListeners : []) {
+    const listenerUsers = listener === interBrokerListener ? [...users, ...interBrokerUser(image)] : users
+    const options = listenerUsers.map(({ name, password }) => `${quote(`user_${name}`)}=${quote(password)}`)
+    if (listenerUsers.length === 0) continue
+    const variables = listenerUsers.flatMap(user => user.variables)
     image.setDefault(jaasName(listener, 'plain'), `${PLAIN_MODULE} required ${options.join(' ')};`, ...variables)
   }
   const mechanisms = new Set(
@@ -70,7 +70,7 @@ function readJaasFile(image: ImageVariables, { path, variable }: JaasFile, liste
       if (mechanism === undefined) {
         image.problems.push(`the JAAS file ${path} (${variable}) has the unsupported login module ${module}: remove it`)
       } else if (mechanism !== 'scram') {
-        const text = [...options].map(([name, value]) => `${quoted(name)}=${quoted(value)}`).join(' ')
+        const text = [...options].map(([name, value]) => `${quote(name)}=${quote(value)}`).join(' ')
         image.setDefault(jaasName(listener, mechanism), `${module} required ${text};`, variable)
       }
     }
@@ -83,7 +83,7 @@ interface User {
   readonly variables: readonly string[]
 }
 
-/** Bitnami's default password is public, so a user exists only with a given one. */
+/** Creates only users with an explicit password, because Bitnami's default password is public. */
 function clientUsers(image: ImageVariables): readonly User[] {
   const users = image.textOrFile('KAFKA_CLIENT_USERS')
   const secrets = image.textOrFile('KAFKA_CLIENT_PASSWORDS')
@@ -109,6 +109,6 @@ function jaasName(listener: string, mechanism: string): string {
   return `listener.name.${listener.toLowerCase()}.${mechanism}.sasl.jaas.config`
 }
 
-function quoted(text: string): string {
+function quote(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
 }

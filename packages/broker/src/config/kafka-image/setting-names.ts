@@ -9,27 +9,27 @@ import type { ImageVariables } from './variables.ts'
 /** StreamBus settings that Kafka lacks. A variable such as KAFKA_LOG_LEVEL is meant for another program. */
 const STREAMBUS_ONLY =
   /^(environment$|log\.(level|format)$|cluster\.(?!id$)|(admin|audit|console|metrics|schema|scram|tracing)\.)/
-const SECURITY = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
+const SECURITY_SETTING = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
 /** Client settings, which reach a broker through a shared `env_file`, and the variables that tls.ts reads. */
-const NO_BROKER_SECURITY = [
+const SECURITY_CHECK_EXEMPTIONS = [
   /^sasl\.(user(name)?|password|mechanisms?|enabled?)$/,
   /^ssl\.(enabled?|secrets\.dir|(ca|cert|certificate|key)\.?(location|file|path|pem)?)$/,
   /^ssl\.(key|keystore|truststore)\.(filename|credentials)$/
 ]
 
-/** `listeners`: the names of the broker's listeners, which a variable with a listener prefix does not delimit. */
+/** Needs the listener names in `listeners`, because a variable does not mark where its listener name ends. */
 export function readSettings(image: ImageVariables, listeners: readonly string[]): void {
-  // Bitnami's image lets the name without CFG win.
-  const prefixed = image.names.filter(name => name.startsWith('KAFKA_CFG_'))
-  const plain = image.names.filter(name => name.startsWith('KAFKA_') && !prefixed.includes(name))
-  for (const variable of [...prefixed, ...plain]) {
+  // In Bitnami's image, `KAFKA_X` overrides `KAFKA_CFG_X`.
+  const cfgVariables = image.names.filter(name => name.startsWith('KAFKA_CFG_'))
+  const plainVariables = image.names.filter(name => name.startsWith('KAFKA_') && !cfgVariables.includes(name))
+  for (const variable of [...cfgVariables, ...plainVariables]) {
     const name = settingName(variable, listeners)
     const text = propertyValue(image.text(variable))
     if (text === '') continue
-    if (isKnown(name)) {
-      const other = image.settings.get(name)
-      if (other !== undefined && other.text !== text && SECURITY.test(name)) {
-        image.problems.push(`${other.variables[0]} and ${variable} set ${name} to different values: remove one`)
+    if (isKnownSetting(name)) {
+      const existingEntry = image.settings.get(name)
+      if (existingEntry !== undefined && existingEntry.text !== text && SECURITY_SETTING.test(name)) {
+        image.problems.push(`${existingEntry.variables[0]} and ${variable} set ${name} to different values: remove one`)
       }
       image.set(name, text, variable)
     } else if (isSecuritySetting(name, text)) {
@@ -39,17 +39,21 @@ export function readSettings(image: ImageVariables, listeners: readonly string[]
 }
 
 function isSecuritySetting(name: string, text: string): boolean {
-  return SECURITY.test(name) && text !== 'PLAINTEXT' && !NO_BROKER_SECURITY.some(pattern => pattern.test(name))
+  return (
+    SECURITY_SETTING.test(name) &&
+    text !== 'PLAINTEXT' &&
+    !SECURITY_CHECK_EXEMPTIONS.some(pattern => pattern.test(name))
+  )
 }
 
 /** One underscore stands for a dot, two for an underscore and three for a hyphen. */
 function settingName(variable: string, listeners: readonly string[]): string {
   const rest = variable.replace(/^KAFKA_(CFG_)?/, '')
-  const unmangled = rest.toLowerCase().replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
-  return listenerSettingOf(rest, listeners) ?? unmangled
+  const dottedName = rest.toLowerCase().replaceAll(/_{1,3}/g, ({ length }) => '._-'.charAt(length - 1))
+  return listenerSettingOf(rest, listeners) ?? dottedName
 }
 
-function isKnown(name: string): boolean {
+function isKnownSetting(name: string): boolean {
   if (isSettingName(name)) return !STREAMBUS_ONLY.test(name)
   return ALIASES.has(name) || listenerSetting(name) !== null || isKafkaSetting(name)
 }

@@ -1,7 +1,7 @@
 // Derives the TLS settings from the file conventions of the Apache, Confluent and Bitnami images.
 import { BITNAMI_CONFIG, type ImageVariables } from './variables.ts'
 
-const SECRETS = '/etc/kafka/secrets'
+const SECRETS_DIRECTORY = '/etc/kafka/secrets'
 
 /** `listeners`: the names of the TLS listeners. */
 export function readTls(image: ImageVariables, listeners: readonly string[]): void {
@@ -10,8 +10,8 @@ export function readTls(image: ImageVariables, listeners: readonly string[]): vo
   readSecretsDirectory(image)
   readBitnamiStores(image)
   const setIfAbsent = (name: string, variable: string): void => {
-    const found = image.textOrFile(variable)
-    if (!image.settings.has(name)) image.set(name, found.text, found.variable)
+    const value = image.textOrFile(variable)
+    if (!image.settings.has(name)) image.set(name, value.text, value.variable)
   }
   setIfAbsent('ssl.client.auth', 'KAFKA_TLS_CLIENT_AUTH')
   for (const name of listeners) {
@@ -23,8 +23,8 @@ export function readTls(image: ImageVariables, listeners: readonly string[]): vo
 function dropObsoleteProtocols(image: ImageVariables): void {
   for (const { name, text, variables } of image.settings.values()) {
     if (!name.endsWith('ssl.enabled.protocols')) continue
-    const current = text.split(',').filter(protocol => !/^TLSv1(\.1)?$/.test(protocol.trim()))
-    image.set(name, current.join(','), ...variables)
+    const supportedProtocols = text.split(',').filter(protocol => !/^TLSv1(\.1)?$/.test(protocol.trim()))
+    image.set(name, supportedProtocols.join(','), ...variables)
   }
 }
 
@@ -34,10 +34,10 @@ function readSecretsDirectory(image: ImageVariables): void {
     const filename = `KAFKA_SSL_${store.toUpperCase()}_FILENAME`
     const credentials = `KAFKA_SSL_${store.toUpperCase()}_CREDENTIALS`
     if (store !== 'key' && image.text(filename) !== '') {
-      image.set(`ssl.${store}.location`, `${SECRETS}/${image.text(filename)}`, filename)
+      image.set(`ssl.${store}.location`, `${SECRETS_DIRECTORY}/${image.text(filename)}`, filename)
     }
     if (image.text(credentials) === '') continue
-    const password = image.secretIn(`${SECRETS}/${image.text(credentials)}`, credentials)
+    const password = image.secretIn(`${SECRETS_DIRECTORY}/${image.text(credentials)}`, credentials)
     image.set(`ssl.${store}.password`, password, credentials)
   }
 }
@@ -49,13 +49,13 @@ function readBitnamiStores(image: ImageVariables): void {
   const type = image.textOrFile('KAFKA_TLS_TYPE')
   const isPem = type.text.toUpperCase() === 'PEM'
   const keystore = find(isPem ? 'keystore.pem' : 'keystore.jks')
-  // Files for the other images often have a stray KAFKA_CFG_ variable.
+  // Configurations for the Apache and Confluent images often have a stray KAFKA_CFG_ variable.
   if (keystore === undefined && (!image.isBitnami || image.text('KAFKA_SSL_KEYSTORE_FILENAME') !== '')) return
   image.used.add(type.variable)
   image.setDefault('ssl.client.auth', 'required')
-  const named = 'KAFKA_TLS_TRUSTSTORE_FILE'
-  const truststore = image.text(named) || find(isPem ? 'truststore.pem' : 'truststore.jks')
-  if (truststore !== undefined) image.setDefault('ssl.truststore.location', truststore, named)
+  const truststoreVariable = 'KAFKA_TLS_TRUSTSTORE_FILE'
+  const truststore = image.text(truststoreVariable) || find(isPem ? 'truststore.pem' : 'truststore.jks')
+  if (truststore !== undefined) image.setDefault('ssl.truststore.location', truststore, truststoreVariable)
   if (keystore !== undefined) {
     image.setDefault(isPem ? 'ssl.keystore.certificate.chain' : 'ssl.keystore.location', keystore)
     if (isPem) image.setDefault('ssl.keystore.key', find('keystore.key') ?? keystore)

@@ -2,8 +2,8 @@
 import { controllerListeners, type Protocol, parseListeners } from '../listeners.ts'
 import type { ImageVariables, Lookup } from './variables.ts'
 
-const JOIN = 'set STREAMBUS_CLUSTER_JOIN to the host names of all brokers, on each of them'
-const REPLICA_COUNTS = [
+const JOIN_REMEDY = 'set STREAMBUS_CLUSTER_JOIN to the host names of all brokers, on each of them'
+const REPLICA_COUNT_SETTINGS = [
   'default.replication.factor',
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
@@ -30,7 +30,7 @@ export function deriveListeners(image: ImageVariables, lookup: Lookup, hasKafkaF
   if (voters !== undefined) image.set(voters.name, voters.text.replaceAll('@:', '@localhost:'), ...voters.variables)
 }
 
-/** The settings that Kafka had before `listeners`. */
+/** Derives the listeners from the legacy host name and port variables, which predate `listeners`. */
 function deriveFromHostName(image: ImageVariables, lookup: Lookup): void {
   const variable = 'KAFKA_ADVERTISED_HOST_NAME'
   const listeners = lookup('listeners') || `PLAINTEXT://:${image.text('KAFKA_PORT') || '9092'}`
@@ -65,18 +65,18 @@ export function checkTopology(image: ImageVariables, lookup: Lookup, hasKafkaFil
   if (roles !== undefined && !/broker/i.test(lookup('process.roles'))) {
     image.settings.delete('process.roles')
     const reason = `${roles.where} asks for a controller-only node, but every StreamBus node is a broker`
-    image.problems.push(`${reason}: remove the controller services, and ${JOIN}`)
+    image.problems.push(`${reason}: remove the controller services, and ${JOIN_REMEDY}`)
   }
   const isInFile = hasKafkaFile && lookup('zookeeper.connect') !== ''
   const zooKeeper = image.settings.get('zookeeper.connect')?.where ?? (isInFile ? 'server.properties' : undefined)
-  const seeds = ['cluster.join', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']
-  if (zooKeeper === undefined || seeds.some(name => lookup(name) !== '')) return
+  const seedSettings = ['cluster.join', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers']
+  if (zooKeeper === undefined || seedSettings.some(name => lookup(name) !== '')) return
   // Brokers that know only ZooKeeper would each create a cluster of their own.
-  const isSeveral =
-    REPLICA_COUNTS.some(name => Number(lookup(name)) > 1) ||
+  const isMultiBroker =
+    REPLICA_COUNT_SETTINGS.some(name => Number(lookup(name)) > 1) ||
     /^([2-9]|10+[2-9])$/.test(lookup('broker.id') || lookup('node.id'))
-  if (isSeveral) {
+  if (isMultiBroker) {
     const reason = `brokers cannot find each other through ZooKeeper (${zooKeeper})`
-    image.problems.push(`${reason}: ${JOIN}; for a single broker, remove the setting`)
-  } else image.notes.push(`ZooKeeper is not used, and this broker runs alone. For a cluster, ${JOIN}`)
+    image.problems.push(`${reason}: ${JOIN_REMEDY}; for a single broker, remove the setting`)
+  } else image.notes.push(`ZooKeeper is not used, and this broker runs alone. For a cluster, ${JOIN_REMEDY}`)
 }

@@ -7,12 +7,13 @@ export interface VariableEntry extends Entry {
 }
 
 /** The images' variables without the `KAFKA_` prefix. */
-const UNPREFIXED = /^(CLUSTER_ID|ALLOW_PLAINTEXT_LISTENER|EXTRA_ARGS|JMX_PORT|BROKER_ID_COMMAND|CONFLUENT_\w+)$/
+const UNPREFIXED_VARIABLES =
+  /^(CLUSTER_ID|ALLOW_PLAINTEXT_LISTENER|EXTRA_ARGS|JMX_PORT|BROKER_ID_COMMAND|CONFLUENT_\w+)$/
 
 export class ImageVariables {
   /** The names of the image's variables that are set, sorted. */
   readonly names: readonly string[]
-  /** Settings that variables ask for, by name. They override configuration files. */
+  /** The settings derived from variables, by name. They override configuration files. */
   readonly settings = new Map<string, VariableEntry>()
   /** Defaults of the Kafka image, by name. Every source but StreamBus's own defaults overrides them. */
   readonly defaults = new Map<string, VariableEntry>()
@@ -24,12 +25,14 @@ export class ImageVariables {
   readonly #readFile: ReadFile
 
   constructor(environment: Environment, readFile: ReadFile) {
-    const defined = Object.entries(environment)
+    const definedNames = Object.entries(environment)
       .filter(([name, text]) => text !== undefined && !isServiceVariable(name, text))
       .map(([name]) => name)
     // On its own, a name as general as CLUSTER_ID belongs to another program.
-    const isKafka = defined.some(name => name.startsWith('KAFKA_'))
-    this.names = isKafka ? defined.filter(name => name.startsWith('KAFKA_') || UNPREFIXED.test(name)).sort() : []
+    const hasKafkaVariables = definedNames.some(name => name.startsWith('KAFKA_'))
+    this.names = hasKafkaVariables
+      ? definedNames.filter(name => name.startsWith('KAFKA_') || UNPREFIXED_VARIABLES.test(name)).sort()
+      : []
     this.#environment = environment
     this.#readFile = readFile
   }
@@ -50,7 +53,7 @@ export class ImageVariables {
     return { text: this.secretIn(this.text(variable), variable), variable }
   }
 
-  /** The file's text without its final line break. An unreadable file is a problem. */
+  /** The file's text without its final line break. An unreadable file is reported in `problems`. */
   secretIn(path: string, variable: string): string {
     try {
       return Buffer.from(this.#readFile(path))
@@ -58,7 +61,7 @@ export class ImageVariables {
         .replace(/^\uFEFF|[\r\n]+$/g, '')
     } catch (error) {
       const { code = 'error' } = error as NodeJS.ErrnoException
-      // Without the path: a password is easily given in place of the file's name.
+      // The message omits the path, because the user may have set the variable to the password itself.
       this.problems.push(`the file that ${variable} names cannot be read (${code}): check its mount and permissions`)
       return ''
     }
@@ -68,7 +71,7 @@ export class ImageVariables {
     return fileExists(path, this.#readFile)
   }
 
-  /** An empty text sets nothing. */
+  /** Does nothing if `text` is empty. */
   set(name: string, text: string, ...variables: readonly string[]): void {
     if (text !== '') this.settings.set(name, entryOf(name, text, variables))
   }

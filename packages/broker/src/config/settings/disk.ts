@@ -59,7 +59,7 @@ export interface DiskLimits {
   readonly refuseBytes: number
 }
 
-/** When a log directory counts as stalled or short of space. */
+/** The thresholds at which a log directory counts as stalled or low on disk space. */
 export function diskLimits(values: Readonly<Record<keyof typeof DISK_SETTINGS, number>>): DiskLimits {
   return {
     warnMs: values['log.dir.stall.warn.ms'],

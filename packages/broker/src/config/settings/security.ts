@@ -62,7 +62,7 @@ export const TLS_SETTINGS = {
     dynamic: 'cluster',
     doc: 'Whether clients authenticate with a certificate (mTLS), whose subject becomes the principal. On a SASL_SSL listener it applies only with the listener prefix (KIP-684), and SASL determines the principal.'
   }),
-  'ssl.principal.mapping.rules': rules(
+  'ssl.principal.mapping.rules': mappingRulesSetting(
     'Comma-separated rules that map the subject of a client certificate to a principal: RULE:pattern/replacement/, optionally followed by L or U for lower or upper case. Patterns are Java regular expressions. DEFAULT is the whole subject. A certificate that matches no rule is rejected.'
   ),
   'ssl.enabled.protocols': listOf({
@@ -87,7 +87,7 @@ export const SASL_SETTINGS = {
     default: ['SCRAM-SHA-256', 'SCRAM-SHA-512'],
     doc: 'SASL mechanisms enabled on SASL listeners.'
   }),
-  'sasl.jaas.config': jaas(
+  'sasl.jaas.config': jaasSetting(
     `For PLAIN, users in addition to those with a SCRAM password: ${JAAS_EXAMPLE}. For OAUTHBEARER, the ssl.truststore options for the identity provider.`
   ),
   'connections.max.reauth.ms': long({
@@ -153,7 +153,7 @@ export const AUTHENTICATION_SETTINGS = {
   })
 } as const
 
-function rules(doc: string): Setting<string> {
+function mappingRulesSetting(doc: string): Setting<string> {
   const base = string({ default: 'DEFAULT', dynamic: 'cluster', doc })
   return {
     ...base,
@@ -164,7 +164,7 @@ function rules(doc: string): Setting<string> {
   }
 }
 
-function jaas(doc: string): Setting<string> {
+function jaasSetting(doc: string): Setting<string> {
   return {
     ...password({ default: '', doc }),
     parse(text) {
@@ -179,7 +179,7 @@ const LOGIN_MODULES = ['PlainLoginModule', 'ScramLoginModule', 'OAuthBearerLogin
 const UNSUPPORTED_OPTION =
   /^unsecuredValidator\w+$|^ssl\.(?!truststore\.(location|password|type|certificates)$)[a-z.]+$/
 
-/** Returns what an invalid value must be instead, without quoting it, or null. `mechanism` is the setting's prefix. */
+/** Returns the error, which never quotes the value, or null if it is valid. `mechanism` is the setting's prefix. */
 export function jaasProblem(text: string, mechanism: string | null): string | null {
   if (text.trim() === '') return null
   const entry = parseJaas(text)

@@ -3,7 +3,7 @@ import { boolean, int, LONG_MAX, list, long, oneOf, string } from '../setting.ts
 
 const MIB = 1024 * 1024
 
-/** Identity, addresses and limits of a broker. Kafka's names where the meaning is Kafka's. */
+/** A broker's identity, addresses and limits. Settings that have a Kafka equivalent use its name. */
 export const SERVER_SETTINGS = {
   'node.id': int({
     default: 0,
@@ -75,7 +75,7 @@ export const SERVER_SETTINGS = {
     min: 200,
     doc: 'How long a broker may be unresponsive before the controller fences it and its partitions fail over. A process exit is detected immediately.'
   }),
-  // An idle follower fetches twice a second, so a lower limit would remove healthy ones.
+  // An idle follower fetches twice a second, so a lower minimum would remove healthy followers from the ISR.
   'replica.lag.time.max.ms': long({
     default: 30_000,
     min: 1_000,

@@ -3,7 +3,7 @@ import { int } from '../setting.ts'
 
 const MINUTE_MS = 60_000
 
-/** Kafka's names and defaults; `transaction.version` is a feature there. */
+/** These settings have Kafka's names and defaults. In Kafka, `transaction.version` is a feature level. */
 export const TRANSACTION_SETTINGS = {
   'transaction.version': int({
     default: 2,

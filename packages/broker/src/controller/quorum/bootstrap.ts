@@ -4,7 +4,7 @@ import type { HandshakeResponse } from '@streambus/raft/network'
 
 /** The handshake request to which a new broker responds with its Ballot. Members and older releases respond with ''. */
 export const BOOTSTRAP_REQUEST = 'bootstrap'
-/** A handshake has at most 4 KiB. */
+/** Limits the seed list of a ballot, because a handshake must fit in 4 KiB. */
 const SEED_BYTES_MAX = 3_000
 /** The JSON overhead of a seed address: quotes, their escapes and a comma. */
 const BYTES_PER_SEED = 5
@@ -17,11 +17,11 @@ export interface Ballot {
 
 export function encodeBallot({ seeds, vote }: Ballot): string {
   let bytes = 0
-  const fitting = seeds.filter(seed => {
+  const includedSeeds = seeds.filter(seed => {
     bytes += Buffer.byteLength(seed) + BYTES_PER_SEED
     return bytes <= SEED_BYTES_MAX
   })
-  return JSON.stringify({ seeds: fitting, vote })
+  return JSON.stringify({ seeds: includedSeeds, vote })
 }
 
 /** Returns null if the handshake response is not a ballot. */
@@ -38,32 +38,33 @@ export function decodeBallot(response: string): Ballot | null {
 /** The handshake response of each address, or why there was none. */
 export type Survey = ReadonlyMap<string, HandshakeResponse | Error>
 
-/** Extends `direct`, the responses of this broker's seeds, by every address that can be reached through seed lists. */
+/** Extends the responses of this broker's seeds with those of every address that seed lists lead to. */
 export async function surveyAll(
-  direct: Survey,
+  seedResponses: Survey,
   request: (address: string) => Promise<HandshakeResponse>
 ): Promise<Survey> {
-  const survey = new Map(direct)
+  const survey = new Map(seedResponses)
   for (;;) {
-    const named = [...survey.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
-    const missing = [...new Set(named)].filter(address => !survey.has(address))
-    if (missing.length === 0) return survey
-    const responses = await Promise.all(missing.map(address => request(address).catch((error: Error) => error)))
-    for (const [i, address] of missing.entries()) survey.set(address, responses[i] as HandshakeResponse | Error)
+    const seedAddresses = [...survey.values()].flatMap(response => ballotOf(response)?.seeds ?? [])
+    const newAddresses = [...new Set(seedAddresses)].filter(address => !survey.has(address))
+    if (newAddresses.length === 0) return survey
+    const responses = await Promise.all(newAddresses.map(address => request(address).catch((error: Error) => error)))
+    for (const [i, address] of newAddresses.entries()) survey.set(address, responses[i] as HandshakeResponse | Error)
   }
 }
 
 export interface Tally {
   readonly vote: string | null
-  /** Why this broker does not create the cluster now; null: it does. */
+  /** The reason why this broker must not create the cluster yet, or null if it may. */
   readonly obstacle: string | null
 }
 
 /**
- * The vote goes to the first entry of the seed lists, or the lowest of them where they differ. Two brokers that reach a
- * common one cannot both have its vote. A broker that does not respond may belong to a cluster, so all must respond.
+ * Votes for the first entry of the seed lists, or for the lowest first entry if the lists differ. Each broker has one
+ * vote, so two candidates that reach the same broker cannot both win. All brokers must respond, because an unreachable
+ * broker may already belong to a cluster.
  */
-export function tally(survey: Survey, own: { readonly id: string; readonly seeds: readonly string[] }): Tally {
+export function tally(survey: Survey, localBroker: { readonly id: string; readonly seeds: readonly string[] }): Tally {
   const responses: (readonly [string, HandshakeResponse])[] = []
   for (const [address, response] of survey) {
     if (response instanceof Error) {
@@ -73,14 +74,14 @@ export function tally(survey: Survey, own: { readonly id: string; readonly seeds
     if (response.cluster !== '') return { vote: null, obstacle: `no seed has joined the cluster of ${address} yet` }
     responses.push([address, response])
   }
-  const lists = [own.seeds, ...responses.map(([, response]) => ballotOf(response)?.seeds ?? [])]
-  const [candidate] = lists.flatMap(seeds => seeds.slice(0, 1)).toSorted() as [string]
+  const seedLists = [localBroker.seeds, ...responses.map(([, response]) => ballotOf(response)?.seeds ?? [])]
+  const [candidate] = seedLists.flatMap(seeds => seeds.slice(0, 1)).toSorted() as [string]
   const vote = (survey.get(candidate) as HandshakeResponse).id
-  if (vote !== own.id) return { vote, obstacle: `${candidate} has not created the cluster yet` }
+  if (vote !== localBroker.id) return { vote, obstacle: `${candidate} has not created the cluster yet` }
   // An older release does not vote; it waits for the first entry of its list.
-  const isAgainst = (response: HandshakeResponse): boolean =>
-    response.id !== own.id && (ballotOf(response) ?? { vote }).vote !== vote
-  const [dissenter] = responses.find(([, response]) => isAgainst(response)) ?? []
+  const votesDifferently = (response: HandshakeResponse): boolean =>
+    response.id !== localBroker.id && (ballotOf(response) ?? { vote }).vote !== vote
+  const [dissenter] = responses.find(([, response]) => votesDifferently(response)) ?? []
   if (dissenter === undefined) return { vote, obstacle: null }
   return { vote, obstacle: `${dissenter} has not agreed that this broker creates the cluster; see its log` }
 }

@@ -45,7 +45,7 @@ export interface OwnCluster {
 export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<CopiedRemote | null> {
   const { home } = findDirectories(options)
   if (home === undefined) return null
-  const { state } = await read(options, home)
+  const { state } = await readMetadata(options, home)
   return { hadStore: state.remote.store !== null, logs: remoteLogsOf(state) }
 }
 
@@ -61,22 +61,22 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   const { found, home } = findDirectories(options)
   if (home === undefined) return null
   const { nodeId, clusterId: formerId } = home.properties
-  const { state, members, last } = await read(options, home)
-  const others = new Set([...members, ...state.brokers.keys()].filter(id => id !== nodeId))
-  const clusterId = others.size === 0 ? formerId : randomUuid(prng)
+  const { state, members, last } = await readMetadata(options, home)
+  const otherBrokerIds = new Set([...members, ...state.brokers.keys()].filter(id => id !== nodeId))
+  const clusterId = otherBrokerIds.size === 0 ? formerId : randomUuid(prng)
   const ids = new Map(found.map(({ properties }) => [properties.directoryId, randomUuid(prng)]))
   const missingId = randomUuid(prng)
   const missing: string[] = []
-  for (const id of others) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
+  for (const id of otherBrokerIds) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
   state.remote.clear()
   state.applyAll(remoteRecordsOf(remoteLogs ?? []))
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
     if (remoteLogs === undefined && enablesTiering(record)) return []
-    // A stored default belongs to the former replication factor.
-    if (others.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
+    // An automatically stored default was computed for the former replication factor.
+    if (otherBrokerIds.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
     if (record.type !== 'partition') return [record]
-    if (others.size === 0) return [{ ...record, ...withNewDirectoryIds(record, ids) }]
+    if (otherBrokerIds.size === 0) return [{ ...record, ...withNewDirectoryIds(record, ids) }]
     const { type, topicId, index, replicas } = record
     if (!replicas.includes(nodeId)) missing.push(`${state.topicById(topicId)?.name}-${index}`)
     return [{ type, topicId, ...asSoleReplica(record, { nodeId, ids, missingId }) }]
@@ -84,7 +84,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   const directoryId = ids.get(home.properties.directoryId) as string
   const own = { ...home.properties, clusterId, directoryId }
   const metadataPath = `${home.path}/${METADATA_DIRECTORY}`
-  await write(options, `${metadataPath}.new`, { own, records, last })
+  await writeMetadata(options, `${metadataPath}.new`, { own, records, last })
   for (const { path, properties } of found) {
     const id = ids.get(properties.directoryId) as string
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: id })
@@ -92,7 +92,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   disk.removeDirectory(metadataPath)
   disk.rename(`${metadataPath}.new`, metadataPath)
   disk.syncDirectory(home.path)
-  return { clusterId, others: [...others].toSorted((a, b) => a - b), missing, missingId }
+  return { clusterId, others: [...otherBrokerIds].toSorted((a, b) => a - b), missing, missingId }
 }
 
 interface CopiedDirectory {
@@ -100,7 +100,7 @@ interface CopiedDirectory {
   readonly properties: MetaProperties
 }
 
-interface Position {
+interface RaftPosition {
   readonly index: number
   readonly term: number
 }
@@ -113,7 +113,7 @@ function findDirectories({ disk, directories }: CopiedMetadataOptions) {
   return { found, home: found.find(({ path }) => disk.exists(`${path}/${METADATA_LOG}`)) }
 }
 
-async function read(options: CopiedMetadataOptions, { path, properties }: CopiedDirectory) {
+async function readMetadata(options: CopiedMetadataOptions, { path, properties }: CopiedDirectory) {
   const directory = `${path}/${METADATA_DIRECTORY}`
   const identity = raftIdentity(properties)
   const { storage, stored, pieces } = await DiskStorage.open({
@@ -129,25 +129,25 @@ async function read(options: CopiedMetadataOptions, { path, properties }: Copied
   const state = new MetadataState()
   state.restore(pieces.flatMap(chunk => codec.decodeAll(chunk)))
   for (const entry of stored.entries) if (entry.kind === 'command') state.applyAll(codec.decodeAll(entry.command))
-  return { state, members: membersOf(stored), last: lastOf(stored) }
+  return { state, members: membersOf(stored), last: lastPositionOf(stored) }
 }
 
 function membersOf({ entries, snapshot }: OpenedStorage['stored']): readonly number[] {
-  const latest = entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
-  return [...latest.voters, ...latest.learners].map(({ id }) => Number.parseInt(id, 10))
+  const membership = entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
+  return [...membership.voters, ...membership.learners].map(({ id }) => Number.parseInt(id, 10))
 }
 
 /** The highest index and term so far. The copy continues above them, so that neither decreases for an observer. */
-function lastOf({ entries, snapshot, vote }: OpenedStorage['stored']): Position {
+function lastPositionOf({ entries, snapshot, vote }: OpenedStorage['stored']): RaftPosition {
   const { index, term } = entries.at(-1) ?? snapshot
   return { index, term: Math.max(term, vote.term) }
 }
 
 /** Writes the log of a new cluster up to its first leader entry, which commits the entries before it. */
-async function write(
+async function writeMetadata(
   { disk, clock }: CopiedMetadataOptions,
   directory: string,
-  { own, records, last }: { own: MetaProperties; records: readonly MetadataRecord[]; last: Position }
+  { own, records, last }: { own: MetaProperties; records: readonly MetadataRecord[]; last: RaftPosition }
 ): Promise<void> {
   const codec = new RecordCodec()
   const commands = Array.from(chunksOf(records), chunk => codec.encodeAll(chunk))
@@ -178,8 +178,8 @@ function asSoleReplica(
 ): PartitionImage {
   const { index, leaderEpoch, partitionEpoch, replicas, directories, uncleanEpoch } = partition
   const { nodeId, ids, missingId } = copy
-  const at = replicas.indexOf(nodeId)
-  const directory = at === -1 ? missingId : (directories?.[at] ?? '')
+  const replicaIndex = replicas.indexOf(nodeId)
+  const directory = replicaIndex === -1 ? missingId : (directories?.[replicaIndex] ?? '')
   return {
     index,
     leader: nodeId,
@@ -188,7 +188,7 @@ function asSoleReplica(
     replicas: [nodeId],
     isr: [nodeId],
     directories: [ids.get(directory) ?? directory],
-    // The leader may still have to compare its log with the remote one after that election.
+    // The leader may still have to compare its log with the remote log after the unclean election.
     ...(uncleanEpoch !== undefined && { uncleanEpoch })
   }
 }

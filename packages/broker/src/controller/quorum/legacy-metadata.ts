@@ -13,7 +13,7 @@ import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, LogCorrupt, type LogOptions }
 import { MetadataState } from '../../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 
-const CONFIG: LogConfig = {
+const LOG_CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
   maxMessageBytes: 64 * 1024 * 1024,
   segmentBytes: 128 * 1024 * 1024,
@@ -43,7 +43,7 @@ export function readLegacyMetadata(
 ): LegacyMetadata {
   let log: Log | null = null
   try {
-    log = Log.open({ ...options, ...location, config: CONFIG })
+    log = Log.open({ ...options, ...location, config: LOG_CONFIG })
     const state = new MetadataState()
     const codec = new RecordCodec()
     replayMetadata(log, value => state.apply(codec.decode(value)))
@@ -68,11 +68,11 @@ function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
   while (expected.offset < untilOffset) {
     const fromOffset = expected.offset
     const at = filePositionOf(log, fromOffset)
-    const read = log.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    const readResult = log.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
     try {
-      replayBatches(read.buffer ?? Buffer.alloc(0), { at, expected, visit })
+      replayBatches(readResult.buffer ?? Buffer.alloc(0), { at, expected, visit })
     } finally {
-      read.release()
+      readResult.release()
     }
   }
 }
@@ -81,10 +81,10 @@ function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
 export function withRemedy(directory: string, error: unknown): unknown {
   if (!(error instanceof LogCorrupt) || !error.path.startsWith(`${directory}/`)) return error
   const { path, position, reason, quarantined } = error
-  const exception = quarantined === null ? '' : `, without the file ${quarantined}`
+  const exclusion = quarantined === null ? '' : `, without the file ${quarantined}`
   const way =
     'The broker does not start without knowing all of its topics, and nothing was deleted. ' +
-    `Restore ${directory} from a copy of this log directory${exception}. If there is none, start on an empty log ` +
+    `Restore ${directory} from a copy of this log directory${exclusion}. If there is none, start on an empty log ` +
     'directory: the records of the partitions stay here, and `streambus dump-log` reads them. If other brokers have ' +
     'the metadata, name them in cluster.join instead'
   return new LogCorrupt({ path, position, reason, quarantined, way })
@@ -95,7 +95,7 @@ interface FilePosition {
   readonly position: number
 }
 
-interface Replay {
+interface ReplayContext {
   /** The position of the first batch. */
   readonly at: FilePosition
   readonly expected: { offset: number; leaderEpoch: number }
@@ -109,7 +109,7 @@ function filePositionOf(log: Log, offset: number): FilePosition {
   })
 }
 
-function replayBatches(buffer: Buffer, { at: { path, position }, expected, visit }: Replay): void {
+function replayBatches(buffer: Buffer, { at: { path, position }, expected, visit }: ReplayContext): void {
   const fail = (at: number, reason: string): never => {
     throw new LogCorrupt({ path, position: position + at, reason, quarantined: null })
   }

@@ -5,7 +5,7 @@ import type { DiskStorage, Membership, NodeId, OpenedStorage } from '@streambus/
 import { readText } from './meta-properties.ts'
 
 /** The directory ids of the removed voters, one per line, so that they stay rejected without the setting. */
-const FILE = 'lost-voters'
+const LOST_VOTERS_FILE = 'lost-voters'
 
 export interface LostVotersOptions {
   readonly disk: Disk
@@ -20,8 +20,8 @@ export interface LostVotersOptions {
 }
 
 /** A member id includes the directory id, so a broker with a new disk is a different member. */
-export function isLost(lost: ReadonlySet<string>, id: NodeId): boolean {
-  return lost.has(directoryIdOf(id))
+export function isLost(lostDirectoryIds: ReadonlySet<string>, id: NodeId): boolean {
+  return lostDirectoryIds.has(directoryIdOf(id))
 }
 
 function directoryIdOf(id: NodeId): string {
@@ -30,7 +30,7 @@ function directoryIdOf(id: NodeId): string {
 
 /** The directory ids of the voters that this broker has removed as lost. Throws DiskError. */
 export function removedVoters(disk: Disk, directory: string): readonly string[] {
-  return readText(disk, `${directory}/${FILE}`)?.split('\n') ?? []
+  return readText(disk, `${directory}/${LOST_VOTERS_FILE}`)?.split('\n') ?? []
 }
 
 /**
@@ -39,39 +39,39 @@ export function removedVoters(disk: Disk, directory: string): readonly string[] 
  */
 export async function withoutLostVoters(options: LostVotersOptions): Promise<OpenedStorage['stored']> {
   const { disk, directory, storage, stored, own } = options
-  const recorded = removedVoters(disk, directory)
-  const lost = new Set([...options.lost, ...recorded])
+  const recordedIds = removedVoters(disk, directory)
+  const lostDirectoryIds = new Set([...options.lost, ...recordedIds])
   const { entries, snapshot, vote } = stored
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
-  const others = voters.filter(({ id }) => id !== own.id)
+  const otherVoters = voters.filter(({ id }) => id !== own.id)
   // A log that names no other voter ends before they joined. Continuing from it would forget the topics.
-  if (others.length === 0 && stored.recoverTo !== null && options.lost.size > 0) {
+  if (otherVoters.length === 0 && stored.recoverTo !== null && options.lost.size > 0) {
     storage.closeUnclean()
     throw new Error(
       `cluster.voters.lost cannot be used on this broker: ${directory} has lost its newest entries, and names no other ` +
         'voter. Remove the setting here. If the quorum is lost, use it on another surviving broker or restore a backup'
     )
   }
-  if (others.length === 0 || !others.every(({ id }) => isLost(lost, id))) return stored
+  if (otherVoters.length === 0 || !otherVoters.every(({ id }) => isLost(lostDirectoryIds, id))) return stored
   // The file is written first, because the new membership no longer names these voters. After a crash in between, the
   // next start completes the removal from the file.
-  const removed = new Set([...recorded, ...others.map(({ id }) => directoryIdOf(id))])
-  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from([...removed].join('\n')))
-  // No leader is left that could end a suspension of this broker's vote.
+  const removedIds = new Set([...recordedIds, ...otherVoters.map(({ id }) => directoryIdOf(id))])
+  replaceWhole(disk, `${directory}/${LOST_VOTERS_FILE}`, Buffer.from([...removedIds].join('\n')))
+  // A recovering member may not vote until a leader restores its log. No leader is left, so end the recovery here.
   if (stored.recoverTo !== null) storage.recovered()
-  const last = entries.at(-1) ?? snapshot
+  const lastEntry = entries.at(-1) ?? snapshot
   // No other member has used this term.
-  const term = Math.max(vote.term, last.term) + 1
+  const term = Math.max(vote.term, lastEntry.term) + 1
   const entry = {
     kind: 'membership',
     membership: { voters: [own], learners: [] },
-    index: last.index + 1,
+    index: lastEntry.index + 1,
     term
   } as const
-  const next = { term, vote: null }
+  const nextVote = { term, vote: null }
   await new Promise<void>(resolve => {
-    storage.write({ sequence: 0, vote: next, restart: null, entries: [entry] }, resolve)
+    storage.write({ sequence: 0, vote: nextVote, restart: null, entries: [entry] }, resolve)
   })
-  return { ...stored, vote: next, entries: [...entries, entry], recoverTo: null }
+  return { ...stored, vote: nextVote, entries: [...entries, entry], recoverTo: null }
 }

@@ -4,12 +4,12 @@ import { crc32c, type Disk, DiskError, readWhole, replaceWhole } from '@streambu
 import { storedIdentity } from '@streambus/raft/embedded'
 import { isDiskFull, METADATA_DIRECTORY } from '@streambus/storage-log'
 
-const FILE = 'meta.properties'
+const META_PROPERTIES_FILE = 'meta.properties'
 /**
  * The backup copy of meta.properties, which always has version 1. A format that this release must not open has to
  * remove or replace it.
  */
-export const META_PROPERTIES_COPY = `${FILE}.copy`
+export const META_PROPERTIES_COPY = `${META_PROPERTIES_FILE}.copy`
 const VERSION = '1'
 /**
  * Marks a directory with a journal. Releases without journal support must not start, or they would lose its records.
@@ -28,26 +28,26 @@ export interface MetaProperties {
 }
 
 /**
- * What a clean shutdown marker stores for a broker epoch; −1: none. Earlier releases stored the Raft term there, which
- * is far lower, and would take a marker with a further field for a corrupt one.
+ * Encodes a broker epoch (−1 for none) for the clean shutdown marker. It shares a field with the far lower Raft term
+ * that earlier releases stored, because those releases would treat a marker with an extra field as corrupt.
  */
 export function markerOf(brokerEpoch: number): number {
   return 2 ** 40 + brokerEpoch
 }
 
-/** Whether a broker, ours or Kafka's, has claimed the directory. */
+/** Whether a StreamBus or Kafka broker has claimed the directory. */
 export function hasMetaProperties(disk: Disk, directory: string): boolean {
-  return [FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))
+  return [META_PROPERTIES_FILE, META_PROPERTIES_COPY].some(name => disk.exists(`${directory}/${name}`))
 }
 
-/** Kafka writes no checksum, so one identifies the directory as ours. Throws DiskError. */
+/** Whether meta.properties has a checksum, which StreamBus writes and Kafka does not. Throws DiskError. */
 export function hasChecksum(disk: Disk, directory: string): boolean {
-  return /^checksum=/m.test(readText(disk, `${directory}/${FILE}`) ?? '')
+  return /^checksum=/m.test(readText(disk, `${directory}/${META_PROPERTIES_FILE}`) ?? '')
 }
 
 /** Whether the file system of a claimed directory is case-insensitive, as those of macOS and Windows are by default. */
 export function ignoresCase(disk: Disk, directory: string): boolean {
-  return disk.exists(`${directory}/${FILE.toUpperCase()}`)
+  return disk.exists(`${directory}/${META_PROPERTIES_FILE.toUpperCase()}`)
 }
 
 /**
@@ -55,12 +55,12 @@ export function ignoresCase(disk: Disk, directory: string): boolean {
  * if the file exists and none of them is valid, because the data might be another broker's.
  */
 export function readMetaProperties(disk: Disk, directory: string): MetaProperties | null {
-  const path = `${directory}/${FILE}`
+  const path = `${directory}/${META_PROPERTIES_FILE}`
   const text = readText(disk, path)
   const properties =
     parse(text) ??
     parse(readText(disk, `${directory}/${META_PROPERTIES_COPY}`)) ??
-    (hasUnknownVersion(text) ? null : fromVote(disk, directory))
+    (hasUnknownVersion(text) ? null : propertiesFromVote(disk, directory))
   if (properties !== null || text === null) return properties
   const remedy = 'restore it, or start on an empty log.dirs; a member of a cluster then replicates its partitions again'
   throw new Error(`${path} is corrupt or has an unknown version; ${remedy}`)
@@ -70,8 +70,8 @@ export function readMetaProperties(disk: Disk, directory: string): MetaPropertie
 export function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
   for (const directory of directories) {
     try {
-      const found = readMetaProperties(disk, directory)
-      if (found !== null) return found
+      const properties = readMetaProperties(disk, directory)
+      if (properties !== null) return properties
     } catch (error) {
       // Startup continues without a directory whose disk has failed.
       if (!(error instanceof DiskError)) return null
@@ -87,16 +87,16 @@ function hasUnknownVersion(text: string | null): boolean {
 }
 
 /** The vote file has a checksum, the cluster id and the member id, which consists of the node and directory ids. */
-function fromVote(disk: Disk, directory: string): MetaProperties | null {
+function propertiesFromVote(disk: Disk, directory: string): MetaProperties | null {
   const identity = storedIdentity(disk, `${directory}/${METADATA_DIRECTORY}`)
   const [, nodeId, directoryId] = /^(\d+)-(.+)$/.exec(identity?.id ?? '') ?? []
   if (identity === null || directoryId === undefined) return null
   return { clusterId: identity.cluster, nodeId: Number(nodeId), directoryId }
 }
 
-/** Durable when it returns. */
+/** Writes and fsyncs meta.properties, and updates its backup copy if that exists. */
 export function writeMetaProperties(disk: Disk, directory: string, properties: MetaProperties): void {
-  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(serialize(properties)))
+  replaceWhole(disk, `${directory}/${META_PROPERTIES_FILE}`, Buffer.from(serialize(properties)))
   if (disk.exists(`${directory}/${META_PROPERTIES_COPY}`)) saveCopy(disk, directory, properties)
 }
 
@@ -105,15 +105,15 @@ export function readText(disk: Disk, path: string): string | null {
   return disk.exists(path) ? readWhole(disk, path).toString('utf8') : null
 }
 
-/** The checksum comes before what it covers, so that a shortened file does not look like one of an earlier release. */
+/** The checksum precedes the data, so that a truncated file is not mistaken for an older file without a checksum. */
 function serialize(properties: MetaProperties): string {
   return `version=${VERSION}\nchecksum=${checksumOf(properties)}\n${identityLines(properties)}`
 }
 
 function identityLines({ clusterId, nodeId, directoryId, joins, formerIds }: MetaProperties): string {
-  const own = `cluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${directoryId}\n`
-  const former = formerIds === undefined ? '' : `former.directory.ids=${formerIds.join(',')}\n`
-  return `${own}${former}${joins === undefined ? '' : `cluster.join=${joins}\n`}`
+  const idLines = `cluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${directoryId}\n`
+  const formerIdsLine = formerIds === undefined ? '' : `former.directory.ids=${formerIds.join(',')}\n`
+  return `${idLines}${formerIdsLine}${joins === undefined ? '' : `cluster.join=${joins}\n`}`
 }
 
 /** The checksum leaves out the version, which earlier releases change in place. */
@@ -127,18 +127,19 @@ function checksumOf(properties: MetaProperties): string {
 function parse(text: string | null): MetaProperties | null {
   const entries = new Map<string, string>()
   for (const line of text?.split('\n') ?? []) {
-    const at = line.indexOf('=')
-    if (!line.startsWith('#') && at > 0) entries.set(line.slice(0, at), line.slice(at + 1))
+    const separatorIndex = line.indexOf('=')
+    if (!line.startsWith('#') && separatorIndex > 0)
+      entries.set(line.slice(0, separatorIndex), line.slice(separatorIndex + 1))
   }
   const clusterId = entries.get('cluster.id') ?? ''
   const directoryId = entries.get('directory.id') ?? ''
   const nodeId = entries.get('node.id') ?? ''
-  const isKnown = entries.get('version') === VERSION || entries.get('version') === JOURNAL_VERSION
-  if (!isKnown || clusterId === '' || directoryId === '' || !/^\d{1,10}$/.test(nodeId)) return null
+  const isKnownVersion = entries.get('version') === VERSION || entries.get('version') === JOURNAL_VERSION
+  if (!isKnownVersion || clusterId === '' || directoryId === '' || !/^\d{1,10}$/.test(nodeId)) return null
   const joins = entries.get('cluster.join')
   const formerIds = entries.get('former.directory.ids')?.split(',')
-  const optional = { ...(joins !== undefined && { joins }), ...(formerIds !== undefined && { formerIds }) }
-  const properties = { clusterId, nodeId: Number(nodeId), directoryId, ...optional }
+  const optionalFields = { ...(joins !== undefined && { joins }), ...(formerIds !== undefined && { formerIds }) }
+  const properties = { clusterId, nodeId: Number(nodeId), directoryId, ...optionalFields }
   const checksum = checksumOf(properties)
   return (entries.get('checksum') ?? checksum) === checksum ? properties : null
 }
@@ -151,13 +152,17 @@ function saveCopy(disk: Disk, directory: string, properties: MetaProperties): vo
 
 /** Gives the file a checksum and a copy, or restores it from the copy. True: it was corrupt or missing. */
 function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaProperties): boolean {
-  const text = readText(disk, `${directory}/${FILE}`)
+  const text = readText(disk, `${directory}/${META_PROPERTIES_FILE}`)
   const isCorrupt = parse(text) === null
   if (isCorrupt) writeMetaProperties(disk, directory, properties)
   try {
     if (!isCorrupt && text?.includes('\nchecksum=') === false) {
       const version = /^version=.*$/m.exec(text)?.[0] ?? ''
-      replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(serialize(properties).replace(/^.*/, version)))
+      replaceWhole(
+        disk,
+        `${directory}/${META_PROPERTIES_FILE}`,
+        Buffer.from(serialize(properties).replace(/^.*/, version))
+      )
     }
     saveCopy(disk, directory, properties)
   } catch (error) {
@@ -169,11 +174,11 @@ function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaPrope
 
 /** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
 export function setJournalFlag(disk: Disk, directory: string, exists: boolean): boolean {
-  const path = `${directory}/${FILE}`
+  const path = `${directory}/${META_PROPERTIES_FILE}`
   const text = readWhole(disk, path).toString('utf8')
-  const updated = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)
-  if (updated !== text) replaceWhole(disk, path, Buffer.from(updated))
-  return updated !== text
+  const updatedText = text.replace(/^version=.*$/m, `version=${exists ? JOURNAL_VERSION : VERSION}`)
+  if (updatedText !== text) replaceWhole(disk, path, Buffer.from(updatedText))
+  return updatedText !== text
 }
 
 /**
@@ -198,10 +203,13 @@ export function claimDirectories(options: {
   readonly restored: readonly string[]
 } {
   const { disk, directories, nodeId, newId } = options
-  const found = directories.map(directory => ({ directory, properties: readMetaProperties(disk, directory) }))
-  const known = found.find(({ properties }) => properties !== null)?.properties?.clusterId
-  const clusterId = options.clusterId === '' ? (known ?? newId()) : options.clusterId
-  for (const { directory, properties } of found) {
+  const directoryEntries = directories.map(directory => ({
+    directory,
+    properties: readMetaProperties(disk, directory)
+  }))
+  const storedClusterId = directoryEntries.find(({ properties }) => properties !== null)?.properties?.clusterId
+  const clusterId = options.clusterId === '' ? (storedClusterId ?? newId()) : options.clusterId
+  for (const { directory, properties } of directoryEntries) {
     if (properties === null) continue
     if (properties.nodeId !== nodeId) {
       throw new Error(
@@ -213,43 +221,43 @@ export function claimDirectories(options: {
       throw new Error(`${mismatch}: change cluster.id or log.dirs`)
     }
   }
-  checkUniqueDirectoryIds(found)
+  checkUniqueDirectoryIds(directoryEntries)
   // Files are written only after all checks, so that a rejected start claims no directory.
-  const joining = options.joins === undefined ? {} : { joins: options.joins }
+  const joinFields = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
   const restored: string[] = []
-  for (const { directory, properties } of found) {
-    const own = properties ?? { clusterId, nodeId, directoryId: newId(), ...joining }
-    if (properties === null) writeMetaProperties(disk, directory, own)
-    if (addChecksumAndCopy(disk, directory, own)) restored.push(directory)
-    directoryIds.set(directory, own.directoryId)
+  for (const { directory, properties } of directoryEntries) {
+    const identity = properties ?? { clusterId, nodeId, directoryId: newId(), ...joinFields }
+    if (properties === null) writeMetaProperties(disk, directory, identity)
+    if (addChecksumAndCopy(disk, directory, identity)) restored.push(directory)
+    directoryIds.set(directory, identity.directoryId)
   }
-  const begun = found.filter(({ properties }) => properties === null).map(({ directory }) => directory)
+  const begun = directoryEntries.filter(({ properties }) => properties === null).map(({ directory }) => directory)
   return { clusterId, directoryIds, begun, restored }
 }
 
 /** Enforces `log.dirs.require.data`: throws, before anything is written, if a directory has no broker data. */
 export function requireData(disk: Disk, directories: readonly string[]): void {
-  const empty = directories.filter(directory => !hasMetaProperties(disk, directory))
-  if (empty.length === 0) return
-  const which = empty.map(directory => resolve(directory)).join(', ')
+  const emptyDirectories = directories.filter(directory => !hasMetaProperties(disk, directory))
+  if (emptyDirectories.length === 0) return
+  const pathList = emptyDirectories.map(directory => resolve(directory)).join(', ')
   const remedy = 'mount its disk, or correct log.dirs; to create a new log directory there, start once without'
-  throw new Error(`there is no broker data in ${which}: ${remedy} log.dirs.require.data (--require-data)`)
+  throw new Error(`there is no broker data in ${pathList}: ${remedy} log.dirs.require.data (--require-data)`)
 }
 
 /** Directory ids must be unique, because the metadata refers to directories by id. */
 function checkUniqueDirectoryIds(
-  found: readonly { readonly directory: string; readonly properties: MetaProperties | null }[]
+  directoryEntries: readonly { readonly directory: string; readonly properties: MetaProperties | null }[]
 ): void {
-  const byId = new Map<string, string>()
-  for (const { directory, properties } of found) {
+  const directoryById = new Map<string, string>()
+  for (const { directory, properties } of directoryEntries) {
     if (properties === null) continue
-    const duplicate = byId.get(properties.directoryId)
+    const duplicate = directoryById.get(properties.directoryId)
     if (duplicate !== undefined) {
-      const both = `${duplicate} and ${directory} have the same directory.id ${properties.directoryId}`
-      throw new Error(`${both}: one is a copy of the other; remove it from log.dirs`)
+      const problem = `${duplicate} and ${directory} have the same directory.id ${properties.directoryId}`
+      throw new Error(`${problem}: one is a copy of the other; remove it from log.dirs`)
     }
-    byId.set(properties.directoryId, directory)
+    directoryById.set(properties.directoryId, directory)
   }
 }
 

@@ -16,7 +16,7 @@ import {
 
 /** The metadata directory of data format 1, named like a partition. An older release does not start without it. */
 const LEGACY_DIRECTORY = `${METADATA_DIRECTORY}-0`
-const FROM_CLUSTER = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
+const JOIN_HINT = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
 
 export interface MetadataLocation {
   readonly directory: string
@@ -55,22 +55,27 @@ export function hasQuorumState(disk: Disk, paths: readonly string[]): boolean {
  */
 export function locateMetadata(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataLocation {
   const holders = directories.filter(directory => holdsMetadata(disk, directory))
-  const [holder, second] = holders
-  if (holder !== undefined && second !== undefined) {
-    throw new Error(`both ${holder.path} and ${second.path} hold a metadata log: they belong to different brokers`)
+  const [holder, secondHolder] = holders
+  if (holder !== undefined && secondHolder !== undefined) {
+    throw new Error(
+      `both ${holder.path} and ${secondHolder.path} hold a metadata log: they belong to different brokers`
+    )
   }
   if (holder !== undefined) return locationIn(disk, holder, directories)
-  const used = directories.find(isUsed) ?? directories.find(({ path }) => readMetaProperties(disk, path) !== null)
-  if (used !== undefined && !isJoining) {
-    const what = isUsed(used) ? 'holds partitions' : 'belongs to a broker that has run (meta.properties)'
-    const missing = `${used.path} ${what}, but no entry of log.dirs holds ${METADATA_DIRECTORY}`
-    throw new Error(`${missing}: add the log directory that does, or start on an empty one. ${FROM_CLUSTER}`)
+  const usedDirectory =
+    directories.find(hasPartitions) ?? directories.find(({ path }) => readMetaProperties(disk, path) !== null)
+  if (usedDirectory !== undefined && !isJoining) {
+    const evidence = hasPartitions(usedDirectory)
+      ? 'holds partitions'
+      : 'belongs to a broker that has run (meta.properties)'
+    const problem = `${usedDirectory.path} ${evidence}, but no entry of log.dirs holds ${METADATA_DIRECTORY}`
+    throw new Error(`${problem}: add the log directory that does, or start on an empty one. ${JOIN_HINT}`)
   }
-  const [first] = directories as [LogDirectory]
-  // Before meta.properties is written, so that a crash in between does not look like lost metadata.
-  disk.makeDirectory(`${first.path}/${METADATA_DIRECTORY}`)
-  disk.syncDirectory(first.path)
-  return locationIn(disk, first, directories)
+  const [firstDirectory] = directories as [LogDirectory]
+  // Create the directory before meta.properties, so that a crash in between does not look like lost metadata.
+  disk.makeDirectory(`${firstDirectory.path}/${METADATA_DIRECTORY}`)
+  disk.syncDirectory(firstDirectory.path)
+  return locationIn(disk, firstDirectory, directories)
 }
 
 /** Files that Kafka writes in its log directories and StreamBus does not. */
@@ -81,26 +86,28 @@ const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint']
  * Kafka's metadata would look like a corrupt log and be truncated.
  */
 export function throwIfKafkaData(disk: Disk, paths: readonly string[]): void {
-  const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${LEGACY_DIRECTORY}/quorum-state`)
+  const hasKafkaMetadata = (path: string): boolean => disk.exists(`${path}/${LEGACY_DIRECTORY}/quorum-state`)
   // Next to StreamBus metadata, Kafka's files are only leftovers.
   const names = [METADATA_DIRECTORY, LEGACY_DIRECTORY, META_PROPERTIES_COPY]
-  const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)) || hasChecksum(disk, path))
-  const holdsFilesOfKafka = (path: string): boolean =>
-    !isOurs && hasMetaProperties(disk, path) && KAFKA_FILES.some(name => disk.exists(`${path}/${name}`))
-  const found = paths.find(path => holdsMetadataOfKafka(path) || holdsFilesOfKafka(path))
-  if (found === undefined) return
+  const hasStreamBusData = paths.some(
+    path => names.some(name => disk.exists(`${path}/${name}`)) || hasChecksum(disk, path)
+  )
+  const hasKafkaFiles = (path: string): boolean =>
+    !hasStreamBusData && hasMetaProperties(disk, path) && KAFKA_FILES.some(name => disk.exists(`${path}/${name}`))
+  const kafkaDirectory = paths.find(path => hasKafkaMetadata(path) || hasKafkaFiles(path))
+  if (kafkaDirectory === undefined) return
   const remedy = 'name another one in log.dirs, and copy topics from the running Kafka, for instance with MirrorMaker'
-  throw new Error(`${found} holds Apache Kafka data and was not modified: ${remedy}`)
+  throw new Error(`${kafkaDirectory} holds Apache Kafka data and was not modified: ${remedy}`)
 }
 
-function isUsed(directory: LogDirectory): boolean {
+function hasPartitions(directory: LogDirectory): boolean {
   return directory.partitions().some(({ topic }) => topic !== METADATA_DIRECTORY)
 }
 
-function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[]): MetadataLocation {
-  const former = `${directory.path}/${LEGACY_DIRECTORY}`
-  const legacy = {
-    directory: former,
+function locationIn(disk: Disk, directory: LogDirectory, allDirectories: readonly LogDirectory[]): MetadataLocation {
+  const legacyPath = `${directory.path}/${LEGACY_DIRECTORY}`
+  const legacyLocation = {
+    directory: legacyPath,
     cleanStart: directory.cleanStart,
     ...directory.checkpointOf(METADATA_DIRECTORY, 0),
     lowerRecoveryPoint: (offset: number) => directory.lowerCheckpoints(METADATA_DIRECTORY, 0, offset)
@@ -108,18 +115,18 @@ function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirect
   return {
     directory: `${directory.path}/${METADATA_DIRECTORY}`,
     logDirectory: directory.path,
-    former: disk.exists(former) ? legacy : null,
+    former: disk.exists(legacyPath) ? legacyLocation : null,
     removeLegacy() {
-      if (!disk.exists(former)) return
-      disk.removeDirectory(former)
+      if (!disk.exists(legacyPath)) return
+      disk.removeDirectory(legacyPath)
       disk.syncDirectory(directory.path)
     },
     throwIfHasPartitions() {
-      const used = all.find(isUsed)
-      if (used === undefined) return
-      const missing = `${used.path} holds partitions, but the metadata in ${directory.path}/${METADATA_DIRECTORY} is gone`
+      const usedDirectory = allDirectories.find(hasPartitions)
+      if (usedDirectory === undefined) return
+      const problem = `${usedDirectory.path} holds partitions, but the metadata in ${directory.path}/${METADATA_DIRECTORY} is gone`
       throw new Error(
-        `${missing}: restore it from a copy of this log directory, or start on an empty one. ${FROM_CLUSTER}`
+        `${problem}: restore it from a copy of this log directory, or start on an empty one. ${JOIN_HINT}`
       )
     },
     throwIfJoining() {
@@ -138,7 +145,7 @@ interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' |
   /** The log directory that holds the metadata had no identity before this start. */
   readonly isNewDirectory: boolean
   readonly newId: () => string
-  readonly onDamage: (what: string) => void
+  readonly onDamage: (description: string) => void
 }
 
 /**
@@ -149,17 +156,21 @@ interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' |
 export async function repairLostVote(options: MetadataRepairOptions): Promise<MetaProperties> {
   const { disk, home, isJoining, isNewDirectory, newId, onDamage } = options
   const { directory, logDirectory } = home
-  const before = readMetaProperties(disk, logDirectory) as MetaProperties
-  if (home.former !== null) return before
-  const status = await voteStatus({ ...options, directory, identity: raftIdentity(before) })
-  if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
-  const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
+  const oldProperties = readMetaProperties(disk, logDirectory) as MetaProperties
+  if (home.former !== null) return oldProperties
+  const status = await voteStatus({ ...options, directory, identity: raftIdentity(oldProperties) })
+  if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return oldProperties
+  const newProperties = {
+    ...oldProperties,
+    directoryId: newId(),
+    formerIds: [...(oldProperties.formerIds ?? []), oldProperties.directoryId]
+  }
   // With this order of writes, the start after a crash in between detects the lost vote again.
-  writeMetaProperties(disk, logDirectory, after)
-  becomeNewMember({ disk, directory, identity: raftIdentity(after) })
+  writeMetaProperties(disk, logDirectory, newProperties)
+  becomeNewMember({ disk, directory, identity: raftIdentity(newProperties) })
   onDamage(
     `${directory} has lost its vote or its log. This broker keeps its partitions and rejoins the metadata quorum as a ` +
-      `new member: the directory.id of ${logDirectory} changes from ${before.directoryId} to ${after.directoryId}`
+      `new member: the directory.id of ${logDirectory} changes from ${oldProperties.directoryId} to ${newProperties.directoryId}`
   )
-  return after
+  return newProperties
 }

@@ -67,10 +67,10 @@ export interface MetadataQuorumOptions {
   readonly directoryId: string
   readonly probe: LogProbe
   readonly quorumProbe?: QuorumProbe
-  /** Releases the ballast when the disk is full. False if there is none. */
+  /** Deletes the ballast file, which reserves space for a full disk. Returns false if there is no such file. */
   readonly makeRoom?: () => boolean
   /** Reports corruption that was repaired from a redundant copy. */
-  readonly onDamage?: (what: string) => void
+  readonly onDamage?: (description: string) => void
   readonly onFatal: (error: DiskError) => void
   /** The transport to the other members. Without one, the quorum can have no other members. */
   readonly network?: MemberNetwork | null
@@ -82,13 +82,13 @@ export interface MetadataQuorumOptions {
   readonly lostVoters?: ReadonlySet<string>
 }
 
-/** What the quorum reports; durations in milliseconds. */
+/** Receives the quorum's events. Durations are in milliseconds. */
 export interface QuorumProbe extends QuorumWatchProbe {
   /** This broker has become the quorum leader. */
   elected(): void
   /** A snapshot was written, sent to another member, or loaded. */
   snapshot(op: 'write' | 'send' | 'load', durationMs: number, bytes: number): void
-  /** The disk had no space for a snapshot. The log grows until it has. */
+  /** The disk had no space for a snapshot. The log keeps growing until a snapshot succeeds. */
   snapshotFailed(error: Error): void
 }
 
@@ -131,7 +131,7 @@ const NOT_STARTED: QuorumStatus = {
   pendingCount: 0
 }
 
-interface Running {
+interface RaftInstance {
   readonly storage: DiskStorage
   readonly driver: Driver<void>
 }
@@ -140,7 +140,7 @@ interface Running {
 export class MetadataQuorum implements MetadataStream {
   readonly #options: MetadataQuorumOptions
   readonly #codec = new RecordCodec()
-  #running: Running | null = null
+  #instance: RaftInstance | null = null
   #tickTimer: Timer | null = null
   #pendingCount = 0
   #isClosed = false
@@ -156,25 +156,25 @@ export class MetadataQuorum implements MetadataStream {
    */
   async start({ follower, decider }: { follower: MetadataFollower; decider: LeaderChangeListener }): Promise<void> {
     const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
-    const opened = await this.#open()
-    this.#throwIfLost(opened)
-    const own = { id: opened.identity.id, address: network?.address ?? '' }
-    const stored = await withoutLostVoters({ ...opened, disk, directory: home.directory, own, lost })
-    this.#hasRemovedLostVoters = stored !== opened.stored
-    const started = Promise.withResolvers<void>()
+    const openedStorage = await this.#open()
+    this.#throwIfLost(openedStorage)
+    const own = { id: openedStorage.identity.id, address: network?.address ?? '' }
+    const stored = await withoutLostVoters({ ...openedStorage, disk, directory: home.directory, own, lost })
+    this.#hasRemovedLostVoters = stored !== openedStorage.stored
+    const startup = Promise.withResolvers<void>()
     let isStarted = false
     const machine = this.#stateMachine(follower, error => {
-      this.#running?.driver.stop()
-      if (isStarted) this.#fatal(error)
-      else started.reject(error)
+      this.#instance?.driver.stop()
+      if (isStarted) this.#reportFatal(error)
+      else startup.reject(error)
     })
-    this.#load(opened.stored.snapshot.index, opened.pieces, follower)
+    this.#loadSnapshot(openedStorage.stored.snapshot.index, openedStorage.pieces, follower)
     const watch = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
-    const sent = new SentSnapshots(this.#options.clock, (...args) => quorumProbe?.snapshot('send', ...args))
+    const sentSnapshots = new SentSnapshots(this.#options.clock, (...args) => quorumProbe?.snapshot('send', ...args))
     const driver = new Driver<void>({
-      id: opened.identity.id,
+      id: openedStorage.identity.id,
       stored,
-      storage: opened.storage,
+      storage: openedStorage.storage,
       machine,
       prng,
       snapshotAfterBytes: SNAPSHOT_AFTER_BYTES,
@@ -184,32 +184,32 @@ export class MetadataQuorum implements MetadataStream {
       onLeading(term) {
         quorumProbe?.elected()
         decider.onLeading(term)
-        started.resolve()
+        startup.resolve()
       },
       onDeposed: () => decider.onDeposed(),
       onStanding: state => watch?.onStateChange(state),
-      onPieceSent: (to, chunk) => sent.onChunkSent(to, chunk),
+      onPieceSent: (to, chunk) => sentSnapshots.onChunkSent(to, chunk),
       ...(network !== null && {
-        // One write for all messages of a packet.
+        // Batches all messages of a network packet into one write.
         defer: microtask,
         onMembership: ({ voters, learners }) => network.follow([...voters, ...learners])
       })
     })
-    this.#running = { storage: opened.storage, driver }
+    this.#instance = { storage: openedStorage.storage, driver }
     if (network === null) this.#throwIfHasPeers()
     network?.attach(driver)
     if (network !== null) this.#tick(watch)
-    const isSoleLeader = isSoleMember(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
-    if (network === null || isSoleLeader) await started.promise
+    const isSoleLeader = isSoleMember(driver.raft.membership, openedStorage.identity.id) && !driver.raft.isRecovering
+    if (network === null || isSoleLeader) await startup.promise
     isStarted = true
-    // Until now the old log was the only copy.
+    // Until now, the legacy log was the only copy of the metadata.
     home.removeLegacy()
   }
 
   /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
   async changeMembers(change: MembershipChange): Promise<void> {
-    if (this.#running === null) throw proposalError('not-leader')
-    const rejection = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
+    if (this.#instance === null) throw proposalError('not-leader')
+    const rejection = await changeMembers(this.#instance.driver, change, this.#options.clock, () => this.#isClosed)
     if (rejection !== null) throw proposalError(rejection)
   }
 
@@ -218,15 +218,15 @@ export class MetadataQuorum implements MetadataStream {
    * unless this broker is the leader.
    */
   async confirm(): Promise<void> {
-    if (this.#running === null) throw proposalError('not-leader')
-    const { driver } = this.#running
+    if (this.#instance === null) throw proposalError('not-leader')
+    const { driver } = this.#instance
     const outcome = await new Promise<Outcome<null>>(resolve => driver.read(resolve))
     if (!outcome.isDone) throw proposalError(outcome.why)
   }
 
   /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
   async transferLeadership(): Promise<void> {
-    const { driver } = this.#running ?? {}
+    const { driver } = this.#instance ?? {}
     if (driver?.raft.role !== 'leader' || driver.raft.transferLeadership() !== null) return
     driver.work()
     const { clock } = this.#options
@@ -238,13 +238,13 @@ export class MetadataQuorum implements MetadataStream {
 
   /** Voters and learners. */
   get members(): readonly Member[] {
-    const { voters, learners } = this.#running?.driver.raft.membership ?? { voters: [], learners: [] }
+    const { voters, learners } = this.#instance?.driver.raft.membership ?? { voters: [], learners: [] }
     return [...voters, ...learners]
   }
 
   get status(): QuorumStatus {
-    if (this.#running === null) return NOT_STARTED
-    const { role, term, leader, membership, commitIndex, appliedIndex, log, snapshot } = this.#running.driver.raft
+    if (this.#instance === null) return NOT_STARTED
+    const { role, term, leader, membership, commitIndex, appliedIndex, log, snapshot } = this.#instance.driver.raft
     return {
       role,
       term,
@@ -262,17 +262,17 @@ export class MetadataQuorum implements MetadataStream {
 
   /** The disk is too full for the next entry of the metadata log. */
   get isOutOfSpace(): boolean {
-    return this.#running?.storage.isOutOfSpace === true
+    return this.#instance?.storage.isOutOfSpace === true
   }
 
-  /** This start has removed all other voters as lost. */
+  /** Whether this broker removed all other voters as lost during this startup. */
   get hasRemovedLostVoters(): boolean {
     return this.#hasRemovedLostVoters
   }
 
   /** A member's match index; −1: unknown, as for other members when this broker is not the leader. */
   lastIndexOf({ nodeId, directoryId }: QuorumMember): number {
-    const { raft } = this.#running?.driver ?? {}
+    const { raft } = this.#instance?.driver ?? {}
     const id = `${nodeId}-${directoryId}`
     return raft?.id === id ? raft.log.lastIndex : (raft?.progressOf(id)?.matchIndex ?? -1)
   }
@@ -283,12 +283,12 @@ export class MetadataQuorum implements MetadataStream {
 
   /** The underlying log; null before `start`. */
   get files(): DiskStorage['log'] | null {
-    return this.#running?.storage.log ?? null
+    return this.#instance?.storage.log ?? null
   }
 
   async propose(records: readonly MetadataRecord[]): Promise<void> {
-    if (this.#running === null) throw new ProposalRefused('NOT_CONTROLLER', 'the metadata log is not open')
-    const { driver } = this.#running
+    if (this.#instance === null) throw new ProposalRefused('NOT_CONTROLLER', 'the metadata log is not open')
+    const { driver } = this.#instance
     const command = this.#codec.encodeAll(records)
     const isVersion0 = (this.#options.protocolVersion?.() ?? 0) === 0
     if (isVersion0 && command.length > VERSION_0_ENTRY_BYTES_MAX) throw proposalError('too-large')
@@ -306,8 +306,8 @@ export class MetadataQuorum implements MetadataStream {
   /** An unclean close writes nothing, like a crash. */
   async close(isClean: boolean): Promise<void> {
     this.#isClosed = true
-    if (this.#running === null) return
-    const { driver, storage } = this.#running
+    if (this.#instance === null) return
+    const { driver, storage } = this.#instance
     this.#tickTimer?.cancel()
     driver.stop()
     if (isClean) await storage.close()
@@ -316,7 +316,7 @@ export class MetadataQuorum implements MetadataStream {
 
   #tick(watch: QuorumWatch | null): void {
     this.#tickTimer = this.#options.clock.after(TICK_MS, () => {
-      this.#running?.driver.tick()
+      this.#instance?.driver.tick()
       watch?.tick()
       this.#tick(watch)
     })
@@ -326,7 +326,7 @@ export class MetadataQuorum implements MetadataStream {
     const { home, quorumProbe, isJoining = false } = this.#options
     const identity = raftIdentity(this.#options)
     try {
-      const onFatal = (error: Error): void => this.#fatal(error)
+      const onFatal = (error: Error): void => this.#reportFatal(error)
       const snapshotProbe: SnapshotProbe = {
         saved: (bytes, durationMs) => quorumProbe?.snapshot('write', durationMs, bytes),
         failed: error => quorumProbe?.snapshotFailed(error)
@@ -341,10 +341,10 @@ export class MetadataQuorum implements MetadataStream {
 
   /** Without its peers, this broker can neither elect a leader nor replicate. */
   #throwIfHasPeers(): void {
-    const others = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
-    if (others.length === 0) return
+    const otherBrokerIds = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
+    if (otherBrokerIds.length === 0) return
     throw new Error(
-      `it belongs to a cluster with broker ${others.join(', ')}, but has no inter-broker listener: set ` +
+      `it belongs to a cluster with broker ${otherBrokerIds.join(', ')}, but has no inter-broker listener: set ` +
         'cluster.listener. If clients must authenticate, brokers must too, with cluster.ssl.ca.location and ' +
         'cluster.ssl.ca.key.location set to the same files on every broker'
     )
@@ -370,7 +370,7 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
-  #fatal(error: Error): void {
+  #reportFatal(error: Error): void {
     const { home, onFatal } = this.#options
     const { message } = error
     const details = { code: 'EIO', operation: 'read', path: home.directory, cause: error, message }
@@ -381,9 +381,9 @@ export class MetadataQuorum implements MetadataStream {
   #initialState(): BootstrapState {
     const { home } = this.#options
     home.throwIfJoining()
-    const former = home.former === null ? null : readLegacyMetadata(home.former, this.#options)
-    if (former === null) home.throwIfHasPartitions()
-    const { records, ...at } = former ?? { records: [], index: 1, term: 1 }
+    const legacyMetadata = home.former === null ? null : readLegacyMetadata(home.former, this.#options)
+    if (legacyMetadata === null) home.throwIfHasPartitions()
+    const { records, ...at } = legacyMetadata ?? { records: [], index: 1, term: 1 }
     return { commands: [...this.#encodeChunks(records)], at }
   }
 
@@ -396,13 +396,13 @@ export class MetadataQuorum implements MetadataStream {
           if (error instanceof NewerMetadata) return fail(error)
           const reason = `entry ${index} cannot be decoded: ${(error as Error).message}`
           const path = `${this.#options.home.directory}/log`
-          const corrupt = new LogCorrupt({ path, position: 0, reason, quarantined: null })
-          fail(withRemedy(this.#options.home.directory, corrupt) as Error)
+          const corruptionError = new LogCorrupt({ path, position: 0, reason, quarantined: null })
+          fail(withRemedy(this.#options.home.directory, corruptionError) as Error)
         }
       },
       snapshot: () => this.#encodeChunks([...follower.records()]),
-      restore: pieces => {
-        this.#load(this.#running?.driver.raft.snapshot.index ?? 0, pieces, follower)
+      restore: chunks => {
+        this.#loadSnapshot(this.#instance?.driver.raft.snapshot.index ?? 0, chunks, follower)
       }
     }
   }
@@ -412,12 +412,12 @@ export class MetadataQuorum implements MetadataStream {
     for (const chunk of chunksOf(records)) yield this.#codec.encodeAll(chunk)
   }
 
-  #load(index: number, pieces: readonly Uint8Array[], follower: MetadataFollower): void {
+  #loadSnapshot(index: number, chunks: readonly Uint8Array[], follower: MetadataFollower): void {
     const { clock, quorumProbe } = this.#options
-    const beganMs = clock.monotonicMs()
-    follower.onSnapshot({ index, records: pieces.flatMap(chunk => this.#codec.decodeAll(chunk)) })
-    const bytes = pieces.reduce((sum, chunk) => sum + chunk.length, 0)
-    quorumProbe?.snapshot('load', clock.monotonicMs() - beganMs, bytes)
+    const startMs = clock.monotonicMs()
+    follower.onSnapshot({ index, records: chunks.flatMap(chunk => this.#codec.decodeAll(chunk)) })
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
+    quorumProbe?.snapshot('load', clock.monotonicMs() - startMs, bytes)
   }
 }
 
@@ -426,18 +426,18 @@ function isSoleMember({ voters, learners }: Membership, id: NodeId): boolean {
 }
 
 function memberOf(id: NodeId): QuorumMember {
-  const at = id.indexOf('-')
-  return { nodeId: Number(id.slice(0, at)), directoryId: id.slice(at + 1) }
+  const separatorIndex = id.indexOf('-')
+  return { nodeId: Number(id.slice(0, separatorIndex)), directoryId: id.slice(separatorIndex + 1) }
 }
 
-function proposalError(why: (Outcome<void> & { isDone: false })['why']): ProposalRefused {
-  if (why === 'no-room') {
+function proposalError(reason: (Outcome<void> & { isDone: false })['why']): ProposalRefused {
+  if (reason === 'no-room') {
     return new ProposalRefused('KAFKA_STORAGE_ERROR', 'the disk with the metadata is full; free space and retry')
   }
-  if (why === 'busy' || why === 'too-large') {
-    return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log cannot accept this proposal (${why})`)
+  if (reason === 'busy' || reason === 'too-large') {
+    return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log cannot accept this proposal (${reason})`)
   }
-  return new ProposalRefused('NOT_CONTROLLER', `this broker is not the active controller (${why})`)
+  return new ProposalRefused('NOT_CONTROLLER', `this broker is not the active controller (${reason})`)
 }
 
 /** Builds the id under which a broker takes part in the metadata quorum. */

@@ -17,12 +17,12 @@ export class MetadataStore implements MetadataFollower {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly #state = new MetadataState()
   readonly #listeners: ImageListener[] = []
-  #changed = new Set<string>()
+  #changedTopics = new Set<string>()
   #knownIndex = -1
   #appliedIndex = -1
   #unappliedSinceMs: number | null = null
-  #awaiting: (() => void)[] = []
-  #applying: Promise<void> = Promise.resolve()
+  #changeWaiters: (() => void)[] = []
+  #applyPromise: Promise<void> = Promise.resolve()
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'after'>) {
     this.#clock = clock
@@ -48,22 +48,22 @@ export class MetadataStore implements MetadataFollower {
     return this.#unappliedSinceMs
   }
 
-  /** `known`: the topics as the listener last saw them. It is notified of those that have changed since. */
-  onImage(listener: ImageListener, known: readonly TopicImage[] | null = null): void {
+  /** Adds a listener. If `knownTopics` is set, the listener is notified of the topics that differ from that list. */
+  onImage(listener: ImageListener, knownTopics: readonly TopicImage[] | null = null): void {
     this.#listeners.push(listener)
-    if (known === null) return
-    const present = new Set(this.#state.topics())
-    for (const topic of known) if (!present.delete(topic)) this.#changed.add(topic.name)
-    for (const { name } of present) this.#changed.add(name)
-    if (this.#changed.size > 0) this.#notifyListeners()
+    if (knownTopics === null) return
+    const currentTopics = new Set(this.#state.topics())
+    for (const topic of knownTopics) if (!currentTopics.delete(topic)) this.#changedTopics.add(topic.name)
+    for (const { name } of currentTopics) this.#changedTopics.add(name)
+    if (this.#changedTopics.size > 0) this.#notifyListeners()
   }
 
   onCommitted({ index, records }: MetadataBatch): void {
-    this.#changedTo(index, this.#state.applyAll(records))
+    this.#advanceTo(index, this.#state.applyAll(records))
   }
 
   onSnapshot({ index, records }: MetadataBatch): void {
-    this.#changedTo(index, this.#state.restore(records))
+    this.#advanceTo(index, this.#state.restore(records))
   }
 
   records(): Iterable<MetadataRecord> {
@@ -79,21 +79,21 @@ export class MetadataStore implements MetadataFollower {
 
   /** Resolves when the listeners have applied all records committed so far. Rejects if a listener has failed. */
   applied(): Promise<void> {
-    return this.#applying
+    return this.#applyPromise
   }
 
   #nextChange(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
-    this.#awaiting.push(resolve)
+    this.#changeWaiters.push(resolve)
     return promise
   }
 
-  #changedTo(index: number, topics: Iterable<string>): void {
-    for (const topic of topics) this.#changed.add(topic)
+  #advanceTo(index: number, topics: Iterable<string>): void {
+    for (const topic of topics) this.#changedTopics.add(topic)
     this.#knownIndex = index
-    for (const resolve of this.#awaiting.splice(0)) resolve()
+    for (const resolve of this.#changeWaiters.splice(0)) resolve()
     if (this.#listeners.length === 0) {
-      this.#changed.clear()
+      this.#changedTopics.clear()
       this.#appliedIndex = index
       return
     }
@@ -103,18 +103,18 @@ export class MetadataStore implements MetadataFollower {
   #notifyListeners(): void {
     if (this.#unappliedSinceMs !== null) return
     this.#unappliedSinceMs = this.#clock.monotonicMs()
-    this.#applying = this.#execute()
+    this.#applyPromise = this.#runListeners()
   }
 
-  async #execute(): Promise<void> {
+  async #runListeners(): Promise<void> {
     try {
-      while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
+      while (this.#appliedIndex < this.#knownIndex || this.#changedTopics.size > 0) {
         const delayMs = delayMsAt('a broker applies metadata late')
         if (delayMs > 0) await sleep(this.#clock, delayMs)
         const index = this.#knownIndex
-        const changed = this.#changed
-        this.#changed = new Set()
-        for (const listener of this.#listeners) await listener(changed, this.#state)
+        const changedTopics = this.#changedTopics
+        this.#changedTopics = new Set()
+        for (const listener of this.#listeners) await listener(changedTopics, this.#state)
         this.#appliedIndex = index
       }
     } finally {

@@ -7,7 +7,7 @@ export interface MetadataBatch {
   readonly records: Iterable<MetadataRecord>
 }
 
-/** Receives committed records only. Every broker has one. */
+/** Receives the committed records of the metadata log, on every broker. */
 export interface MetadataFollower {
   /** Called once per batch, in log order. */
   onCommitted(batch: MetadataBatch): void

@@ -35,8 +35,8 @@ const MEMBER_TIMEOUT_MS = 3_000
 /** Only the quorum leader knows the other members' progress. */
 export class QuorumAdmin {
   readonly #options: QuorumAdminOptions
-  readonly #seen = new Map<string, { readonly heardMs: number; readonly caughtUpMs: number }>()
-  #last = { atMs: -1, index: Number.POSITIVE_INFINITY }
+  readonly #progressByMember = new Map<string, { readonly heardMs: number; readonly caughtUpMs: number }>()
+  #lastTick = { atMs: -1, index: Number.POSITIVE_INFINITY }
 
   constructor(options: QuorumAdminOptions) {
     this.#options = options
@@ -49,15 +49,23 @@ export class QuorumAdmin {
     const atMs = clock.wallMs()
     for (const member of [...voters, ...learners]) {
       const key = peerIdOf(member)
-      const before = this.#seen.get(key) ?? { heardMs: -1, caughtUpMs: -1 }
+      const previousProgress = this.#progressByMember.get(key) ?? { heardMs: -1, caughtUpMs: -1 }
       const matchIndex = quorum.lastIndexOf(member)
       const caughtUpMs =
-        matchIndex >= lastIndex ? atMs : matchIndex >= this.#last.index ? this.#last.atMs : before.caughtUpMs
+        matchIndex >= lastIndex
+          ? atMs
+          : matchIndex >= this.#lastTick.index
+            ? this.#lastTick.atMs
+            : previousProgress.caughtUpMs
       const contactMs = lastContactMs(member)
-      const contactWallMs = contactMs === null ? before.heardMs : atMs - Math.round(clock.monotonicMs() - contactMs)
-      this.#seen.set(key, { heardMs: contactWallMs, caughtUpMs: Math.max(before.caughtUpMs, caughtUpMs) })
+      const contactWallMs =
+        contactMs === null ? previousProgress.heardMs : atMs - Math.round(clock.monotonicMs() - contactMs)
+      this.#progressByMember.set(key, {
+        heardMs: contactWallMs,
+        caughtUpMs: Math.max(previousProgress.caughtUpMs, caughtUpMs)
+      })
     }
-    this.#last = { atMs, index: lastIndex }
+    this.#lastTick = { atMs, index: lastIndex }
   }
 
   describeQuorum(): Promise<QuorumDescription> {
@@ -68,8 +76,8 @@ export class QuorumAdmin {
       const isLeader = leader !== null && peerIdOf(member) === peerIdOf(leader)
       // Like Kafka, report the current time for the leader.
       if (isLeader) return { ...member, lastIndex, heardMs: nowMs, caughtUpMs: nowMs }
-      const seen = this.#seen.get(peerIdOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
-      return { ...member, ...seen, lastIndex: quorum.lastIndexOf(member) }
+      const timestamps = this.#progressByMember.get(peerIdOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
+      return { ...member, ...timestamps, lastIndex: quorum.lastIndexOf(member) }
     }
     return Promise.resolve({
       term,

@@ -8,7 +8,7 @@ const FAILOVER_MS = 300
 export interface QuorumLossOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly pauses: Pick<PauseDetector, 'sinceMs'>
-  /** [broker.session.timeout.ms] */
+  /** The value of broker.session.timeout.ms. */
   readonly sessionTimeoutMs: () => number
   /** The monotonic time of the last contact with the active controller, which may be this broker; null: none. */
   readonly lastContactMs: () => number | null
@@ -22,7 +22,7 @@ export class QuorumLossDetector {
   readonly #options: QuorumLossOptions
   #lastContactMs: number
   /** The time without contact at which the next report is due. It doubles, because clients may reconnect. */
-  #nextMs = 0
+  #reportThresholdMs = 0
   #isLost = false
 
   constructor(options: QuorumLossOptions) {
@@ -42,13 +42,13 @@ export class QuorumLossDetector {
     this.#lastContactMs = Math.max(this.#lastContactMs, lastContactMs() ?? 0, pauses.sinceMs)
     const sinceContactMs = nowMs - this.#lastContactMs
     if (sinceContactMs <= sessionTimeoutMs() || !mayHaveOthers()) {
-      this.#nextMs = sessionTimeoutMs()
+      this.#reportThresholdMs = sessionTimeoutMs()
       this.#isLost = false
       return
     }
     // Clients are disconnected only after the other brokers have had time to fail over.
-    if (sinceContactMs < this.#nextMs + FAILOVER_MS) return
-    this.#nextMs = sinceContactMs * 2
+    if (sinceContactMs < this.#reportThresholdMs + FAILOVER_MS) return
+    this.#reportThresholdMs = sinceContactMs * 2
     this.#isLost = true
     onQuorumLost()
   }

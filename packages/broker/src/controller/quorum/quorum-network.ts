@@ -11,7 +11,7 @@ import type { QuorumListener } from './metadata-quorum.ts'
 
 /** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
 const DUPLICATE_REJECTION_MS = 2_000
-/** A few members suffice as seeds. */
+/** The maximum size of `callers`. A few addresses suffice, because they serve only as seeds. */
 const CALLERS_MAX = 16
 /** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
 const NEW_CLUSTER_MS = 24 * 3_600_000
@@ -113,10 +113,11 @@ export class QuorumNetwork {
       },
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
-        const earlier = this.#duplicateRejections.get(id)
+        const previousRejection = this.#duplicateRejections.get(id)
         // A rejection that is read after a pause of this process does not show that the other process still runs.
-        const isContinued = earlier !== undefined && lastMs - earlier.lastMs < DUPLICATE_REJECTION_MS
-        this.#duplicateRejections.set(id, { sinceMs: isContinued ? earlier.sinceMs : lastMs, lastMs })
+        const isContinued =
+          previousRejection !== undefined && lastMs - previousRejection.lastMs < DUPLICATE_REJECTION_MS
+        this.#duplicateRejections.set(id, { sinceMs: isContinued ? previousRejection.sinceMs : lastMs, lastMs })
       },
       isLost: id =>
         isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
@@ -133,11 +134,11 @@ export class QuorumNetwork {
     if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
     if (this.#isMember && this.#members.length === 1) {
       const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
-      const rejoin = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
+      const remedy = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
       // An established or restored broker may only have an address that the other cluster has used before.
-      const isNew = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
-      const report = isNew ? onSecondCluster : onForeignCaller
-      report?.(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
+      const isNewCluster = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
+      const report = isNewCluster ? onSecondCluster : onForeignCaller
+      report?.(`${evidence}: ${remedy}; to keep it separate, change cluster.listener`)
     } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
   }
 
@@ -208,13 +209,17 @@ export class QuorumNetwork {
   }
 
   /**
-   * How long a member has been connected to another process with this broker's id; null: none is. After a restart, that
-   * is the previous process until its connections are detected as closed.
+   * How long a member has been connected to another process with this broker's id, or null if no member is. After a
+   * restart, the previous process counts as a duplicate until its connections are detected as closed.
    */
   duplicateDetectedMs(): number | null {
     const nowMs = this.#options.clock.monotonicMs()
-    const now = [...this.#duplicateRejections.values()].filter(({ lastMs }) => nowMs - lastMs < DUPLICATE_REJECTION_MS)
-    return now.length === 0 ? null : Math.max(...now.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
+    const recentRejections = [...this.#duplicateRejections.values()].filter(
+      ({ lastMs }) => nowMs - lastMs < DUPLICATE_REJECTION_MS
+    )
+    return recentRejections.length === 0
+      ? null
+      : Math.max(...recentRejections.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
   }
 
   /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
@@ -243,7 +248,7 @@ export class QuorumTraffic {
   sent({ to, body: { kind } }: NodeMessage): void {
     this.#probe.message(kind, 'out')
     if (kind !== 'heartbeat') return
-    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeOf(to))
+    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeIdOf(to))
     else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
   }
 
@@ -254,7 +259,7 @@ export class QuorumTraffic {
     const sentMs = this.#pendingSinceMs.get(from)
     if (kind !== 'heartbeat-result' || sentMs === undefined) return
     this.#pendingSinceMs.delete(from)
-    this.#probe.peerResponded(nodeOf(from), this.#clock.monotonicMs() - sentMs)
+    this.#probe.peerResponded(nodeIdOf(from), this.#clock.monotonicMs() - sentMs)
   }
 
   /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */
@@ -263,6 +268,6 @@ export class QuorumTraffic {
   }
 }
 
-function nodeOf(id: PeerId): number {
+function nodeIdOf(id: PeerId): number {
   return Number.parseInt(id, 10)
 }

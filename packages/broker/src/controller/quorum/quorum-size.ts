@@ -2,10 +2,10 @@
 
 const VOTERS_MAX = 5
 
-/** An even number survives no more failures than the odd one below it, and two brokers would need each other. */
+/** The voter count is odd, because an even count enlarges the majority without tolerating more failures. */
 export function wantedVoterCount(memberCount: number): number {
-  const odd = memberCount % 2 === 0 ? memberCount - 1 : memberCount
-  return Math.max(1, Math.min(odd, VOTERS_MAX))
+  const oddCount = memberCount % 2 === 0 ? memberCount - 1 : memberCount
+  return Math.max(1, Math.min(oddCount, VOTERS_MAX))
 }
 
 export interface Members<M> {
@@ -24,15 +24,17 @@ export interface Members<M> {
  */
 export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => boolean): M | null {
   const { voters, isRegistered, isAlive } = members
-  const isTooMany = missingVoters(members) < 0
-  const candidates = voters.filter(each => !isLeader(each) && (isTooMany || !isRegistered(each)))
-  // A voter that is down goes first, because it only counts against the majority.
-  const inFullestRack = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b)).at(-1)
-  const demoted =
-    candidates.findLast(each => !isAlive(each)) ?? candidates.findLast(each => !isRegistered(each)) ?? inFullestRack
-  const remaining = voters.filter(each => each !== demoted)
-  const live = remaining.filter(each => isLeader(each) || isAlive(each))
-  return demoted !== undefined && live.length * 2 > remaining.length ? demoted : null
+  const hasExcessVoters = missingVoters(members) < 0
+  const candidates = voters.filter(each => !isLeader(each) && (hasExcessVoters || !isRegistered(each)))
+  // Demote an offline voter first, because it enlarges the majority without voting.
+  const voterInFullestRack = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b)).at(-1)
+  const demotedVoter =
+    candidates.findLast(each => !isAlive(each)) ??
+    candidates.findLast(each => !isRegistered(each)) ??
+    voterInFullestRack
+  const remainingVoters = voters.filter(each => each !== demotedVoter)
+  const liveVoters = remainingVoters.filter(each => isLeader(each) || isAlive(each))
+  return demotedVoter !== undefined && liveVoters.length * 2 > remainingVoters.length ? demotedVoter : null
 }
 
 /**
@@ -42,15 +44,17 @@ export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => b
 export function nextVoter<M>(members: Members<M>): M | null {
   const { voters, learners, isRegistered, isAlive } = members
   const candidates = learners.filter(each => isRegistered(each) && isAlive(each))
-  const [best = null] = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b))
-  const missing = missingVoters(members)
+  const [bestCandidate = null] = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b))
+  const missingCount = missingVoters(members)
   // Promoting only one learner would make the number of voters even: a larger majority, and no more fault tolerance.
-  const needsPair = missing > 0 && voters.length % 2 === 1 && voters.every(isRegistered)
+  const needsPair = missingCount > 0 && voters.length % 2 === 1 && voters.every(isRegistered)
   if (needsPair && candidates.length < 2) return null
-  if (best === null || missing > 0) return best
-  // With a voter down, `voterToDemote` would demote that one, whatever its rack.
-  const isStable = missing === 0 && voters.every(each => isRegistered(each) && isAlive(each))
-  return isStable && voters.some(each => votersInRack(members, each) > votersInRack(members, best) + 1) ? best : null
+  if (bestCandidate === null || missingCount > 0) return bestCandidate
+  // If a voter is down, `voterToDemote` would demote that voter regardless of its rack.
+  const isStable = missingCount === 0 && voters.every(each => isRegistered(each) && isAlive(each))
+  return isStable && voters.some(each => votersInRack(members, each) > votersInRack(members, bestCandidate) + 1)
+    ? bestCandidate
+    : null
 }
 
 function votersInRack<M>({ voters, isRegistered, rackOf }: Members<M>, member: M): number {
@@ -61,9 +65,9 @@ function votersInRack<M>({ voters, isRegistered, rackOf }: Members<M>, member: M
 
 /** Negative if there are too many voters. */
 function missingVoters<M>({ voters, learners, isRegistered, rackOf }: Members<M>): number {
-  const all = [...voters, ...learners].filter(isRegistered)
-  const racks = [...Map.groupBy(all, each => rackOf(each) ?? Symbol()).values()]
-  const target = wantedVoterCount(all.length)
+  const registeredMembers = [...voters, ...learners].filter(isRegistered)
+  const racks = [...Map.groupBy(registeredMembers, each => rackOf(each) ?? Symbol()).values()]
+  const target = wantedVoterCount(registeredMembers.length)
   // Three voters in three racks survive the loss of a rack; five do only if no rack has more than two.
   const spreadCount = racks.reduce((sum, { length }) => sum + Math.min(length, 2), 0)
   return (racks.length >= 3 && spreadCount < target ? 3 : target) - voters.filter(isRegistered).length

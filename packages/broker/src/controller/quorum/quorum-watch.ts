@@ -8,10 +8,10 @@ const QUORUM_LOST_MS = 3_000
 
 export interface QuorumWatchProbe {
   /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
-  electionLost(how: 'lost' | 'timeout'): void
+  electionLost(reason: 'lost' | 'timeout'): void
   /** Not called for the first leader since startup. `leaderlessMs`: the time without a known leader. */
   leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
-  /** This broker had a leader, and has known none for QUORUM_LOST_MS. */
+  /** This broker lost its quorum leader, and has known no leader for QUORUM_LOST_MS. */
   quorumLost(leaderlessMs: number): void
   /** Called after `quorumLost`, when a leader is known again. */
   quorumRestored(leaderlessMs: number): void
@@ -21,9 +21,9 @@ export class QuorumWatch {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #probe: QuorumWatchProbe
   #role: RoleState['role'] = 'follower'
-  #ledTerm = -1
+  #lastLeaderTerm = -1
   #leaderlessSinceMs: number | null = null
-  #isLost = false
+  #isQuorumLost = false
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumWatchProbe) {
     this.#clock = clock
@@ -40,20 +40,20 @@ export class QuorumWatch {
       return
     }
     const leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs)
-    if (this.#ledTerm !== -1 && this.#ledTerm !== term) {
+    if (this.#lastLeaderTerm !== -1 && this.#lastLeaderTerm !== term) {
       this.#probe.leaderChanged(leaderlessMs, { nodeId: Number.parseInt(leader, 10), term })
     }
-    if (this.#isLost) this.#probe.quorumRestored(leaderlessMs)
-    this.#isLost = false
-    this.#ledTerm = term
+    if (this.#isQuorumLost) this.#probe.quorumRestored(leaderlessMs)
+    this.#isQuorumLost = false
+    this.#lastLeaderTerm = term
     this.#leaderlessSinceMs = null
   }
 
   tick(): void {
-    if (this.#isLost || this.#ledTerm === -1 || this.#leaderlessSinceMs === null) return
+    if (this.#isQuorumLost || this.#lastLeaderTerm === -1 || this.#leaderlessSinceMs === null) return
     const leaderlessMs = this.#clock.monotonicMs() - this.#leaderlessSinceMs
     if (leaderlessMs < QUORUM_LOST_MS) return
-    this.#isLost = true
+    this.#isQuorumLost = true
     this.#probe.quorumLost(leaderlessMs)
   }
 }

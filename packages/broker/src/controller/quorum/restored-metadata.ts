@@ -22,8 +22,16 @@ export { urlsOf } from '../../metadata/remote-table.ts'
 export type { PartitionRemoteLog }
 
 /** The new cluster has its own records of these types. It must not claim the old cluster's store. */
-const REPLACED = ['cluster', 'broker', 'broker-state', 'broker-removed', 'producer-ids', 'remote-store', 'remote-log']
-/** Producers that outlive the old cluster have ids that were assigned after the backup; new ones must not get them. */
+const REPLACED_RECORD_TYPES = [
+  'cluster',
+  'broker',
+  'broker-state',
+  'broker-removed',
+  'producer-ids',
+  'remote-store',
+  'remote-log'
+]
+/** Skips the producer ids that the old cluster assigned after the backup, because those producers may still run. */
 const SKIPPED_PRODUCER_IDS = 2 ** 32
 
 export interface RestoreRequest {
@@ -48,7 +56,7 @@ export interface RestorePlan {
   /** The value for the clean shutdown marker of each restored directory. */
   readonly cleanMarker: number
   readonly records: readonly MetadataRecord[]
-  /** Partitions with fewer replicas than they had. */
+  /** The number of partitions whose replication factor the restore reduces. */
   readonly reducedCount: number
   /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
   readonly droppedSettings: readonly string[]
@@ -70,50 +78,52 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const { brokerIds, seed, origin, droppedUser } = request
   const state = new MetadataState()
   state.restore(new RecordCodec().decodeAll(request.records))
-  const isSame = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
-  const derive = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
-  const clusterId = derive('cluster')
+  const hasSameBrokers = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
+  const deriveUuid = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
+  const clusterId = deriveUuid('cluster')
   const directoryIdOf = (nodeId: number): string =>
-    derive(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
+    deriveUuid(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
   const brokerEpoch = state.lastBrokerEpoch + 1
   const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
-  const placed = new Map<string, readonly number[]>()
+  const replicasByPartition = new Map<string, readonly number[]>()
   const retainedResources = ['', SEEDED_USERS_RESOURCE, ...brokerIds.map(String)]
   const droppedSettings = new Set<string>()
   let reducedCount = 0
-  const all = state.records()
-  const switches = new Set(origin === undefined ? all.filter(enablesTiering) : [])
-  const retained = all.flatMap((record): MetadataRecord[] => {
+  const allRecords = state.records()
+  const tieringRecords = new Set(origin === undefined ? allRecords.filter(enablesTiering) : [])
+  const retainedRecords = allRecords.flatMap((record): MetadataRecord[] => {
     const { type } = record
-    if (REPLACED.includes(type) || switches.has(record)) return []
+    if (REPLACED_RECORD_TYPES.includes(type) || tieringRecords.has(record)) return []
     if (type === 'scram-user' && record.user === droppedUser) return []
     if (type === 'config' && record.resource === 'broker' && !retainedResources.includes(record.name)) {
       droppedSettings.add(record.name)
       return []
     }
     if (type !== 'partition') return [record]
-    const original = originalReplicas(record)
-    const replicationFactor = Math.min(original.length, brokerIds.length)
-    const [replicas = original] =
-      isSame && original.every(id => brokerIds.includes(id))
+    const formerReplicas = originalReplicas(record)
+    const replicationFactor = Math.min(formerReplicas.length, brokerIds.length)
+    const [replicas = formerReplicas] =
+      hasSameBrokers && formerReplicas.every(id => brokerIds.includes(id))
         ? []
-        : placeReplicas({ brokers, start: placed.size, count: 1, replicationFactor })
-    if (replicas.length < original.length) reducedCount++
-    placed.set(`${record.topicId}/${record.index}`, replicas)
+        : placeReplicas({ brokers, start: replicasByPartition.size, count: 1, replicationFactor })
+    if (replicas.length < formerReplicas.length) reducedCount++
+    replicasByPartition.set(`${record.topicId}/${record.index}`, replicas)
     const directories = replicas.map(directoryIdOf)
-    return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1), directories }]
+    return [
+      { type, topicId: record.topicId, ...restoredPartition(record, replicas, brokerIds.length === 1), directories }
+    ]
   })
   const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
     { type: 'cluster', clusterId },
     ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isSoleBroker: brokerIds.length === 1 })),
-    ...retained,
+    ...retainedRecords,
     ...remoteRecordsOf(remoteLogs),
     { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
   ]
   return {
     clusterId,
-    founder: { nodeId: brokerIds[0] as number, directoryId: derive('directory') },
+    founder: { nodeId: brokerIds[0] as number, directoryId: deriveUuid('directory') },
     directoryIdOf,
     brokerEpoch,
     cleanMarker: markerOf(brokerEpoch),
@@ -121,12 +131,12 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     reducedCount,
     droppedSettings: [...droppedSettings],
     remoteLogs,
-    untieredTopics: [...switches].flatMap(each =>
+    untieredTopics: [...tieringRecords].flatMap(each =>
       each.type === 'config' && each.resource === 'topic' ? each.name : []
     ),
     users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
-    hasAcls: retained.some(({ type }) => type === 'acl'),
-    replicasOf: (topicId, index) => placed.get(`${topicId}/${index}`) ?? []
+    hasAcls: retainedRecords.some(({ type }) => type === 'acl'),
+    replicasOf: (topicId, index) => replicasByPartition.get(`${topicId}/${index}`) ?? []
   }
 }
 
@@ -134,7 +144,11 @@ export function planRestore(request: RestoreRequest): RestorePlan {
  * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
  * no unclean epoch, because all replicas are equal and continue the remote log.
  */
-function restored(original: PartitionImage, replicas: readonly number[], isSoleBroker: boolean): PartitionImage {
+function restoredPartition(
+  original: PartitionImage,
+  replicas: readonly number[],
+  isSoleBroker: boolean
+): PartitionImage {
   const roles = isSoleBroker
     ? { leader: replicas[0] as number, isr: replicas }
     : { leader: -1, isr: [], eligible: replicas }
@@ -149,8 +163,15 @@ function brokerRecords(
 ): MetadataRecord[] {
   const { protocolVersion } = cluster.state
   const version = protocolVersion > 0 && { maxVersion: protocolVersion }
-  const unknown = { host: '', port: 0, rack: null }
-  const broker = { type: 'broker', nodeId, ...unknown, epoch: cluster.brokerEpoch, isClean: true, ...version } as const
+  const emptyAddress = { host: '', port: 0, rack: null }
+  const broker = {
+    type: 'broker',
+    nodeId,
+    ...emptyAddress,
+    epoch: cluster.brokerEpoch,
+    isClean: true,
+    ...version
+  } as const
   return cluster.isSoleBroker ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
 }
 
@@ -178,18 +199,18 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
   const ids = directories.map((_, at) => (at === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
   for (const [at, path] of directories.entries())
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[at] as string })
-  const home = directories[0] as string
-  const directory = `${home}/${METADATA_DIRECTORY}.new`
+  const firstDirectory = directories[0] as string
+  const directory = `${firstDirectory}/${METADATA_DIRECTORY}.new`
   const identity = { cluster: clusterId, id: `${nodeId}-${ids[0]}` }
-  const written = Promise.withResolvers<void>()
-  const { storage } = await DiskStorage.open({ disk, clock, directory, identity, onFatal: written.reject })
+  const writeCompletion = Promise.withResolvers<void>()
+  const { storage } = await DiskStorage.open({ disk, clock, directory, identity, onFatal: writeCompletion.reject })
   const voterId = `${founder.nodeId}-${founder.directoryId}`
   const vote = { term: 1, vote: voterId }
-  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, voterId) }, written.resolve)
-  await written.promise
+  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, voterId) }, writeCompletion.resolve)
+  await writeCompletion.promise
   await storage.close()
-  disk.rename(directory, `${home}/${METADATA_DIRECTORY}`)
-  disk.syncDirectory(home)
+  disk.rename(directory, `${firstDirectory}/${METADATA_DIRECTORY}`)
+  disk.syncDirectory(firstDirectory)
 }
 
 /** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */

@@ -16,7 +16,7 @@ export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
   return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
 }
 
-/** Points the segments to the store `origin`. Those that the cluster had not copied yet also keep their origin. */
+/** Sets the store `origin` as each segment's source. A segment that was not copied yet also keeps its old source. */
 export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string): PartitionRemoteLog[] {
   return logs.map(({ log, ...partition }) => {
     const segments = log.segments.map(segment => ({

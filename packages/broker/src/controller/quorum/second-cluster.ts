@@ -5,17 +5,17 @@ import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { readText } from './meta-properties.ts'
 
 /** The marker file is in the metadata directory, so it goes away with the metadata that it rejects. */
-const MARKER = `${METADATA_DIRECTORY}/second-cluster`
+const MARKER_FILE = `${METADATA_DIRECTORY}/second-cluster`
 /** When this broker created its cluster on an empty disk, in milliseconds since the Unix epoch. */
 const CREATED_FILE = `${METADATA_DIRECTORY}/cluster-created`
 
 /** `problem` has the evidence and the remedy. Without the marker, a service manager would restart the broker. */
 export function markAsSecondCluster(disk: Disk, logDirectory: string, problem: string): void {
-  replaceWhole(disk, `${logDirectory}/${MARKER}`, Buffer.from(problem))
+  replaceWhole(disk, `${logDirectory}/${MARKER_FILE}`, Buffer.from(problem))
 }
 
 export function throwIfSecondCluster(disk: Disk, logDirectories: readonly string[]): void {
-  const marker = logDirectories.map(path => `${path}/${MARKER}`).find(file => disk.exists(file))
+  const marker = logDirectories.map(path => `${path}/${MARKER_FILE}`).find(file => disk.exists(file))
   if (marker === undefined) return
   throw new Error(`${readWhole(disk, marker).toString()}. If that no longer applies, delete ${marker}`)
 }

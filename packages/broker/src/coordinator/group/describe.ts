@@ -7,7 +7,7 @@ import type { GroupTopics } from './consumer/subscriptions.ts'
 import { byTopicName, type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupType } from './group.ts'
 
-const EMPTY = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 export interface GroupDescription {
   readonly groupId: string
@@ -42,7 +42,7 @@ export function describeClassic(group: ClassicGroup): GroupDescription {
     generation: group.generation,
     members: [...group.members.values()].map(member => ({
       ...clientOf(member),
-      metadata: isStable ? member.metadataFor(group.protocol) : EMPTY,
+      metadata: isStable ? member.metadataFor(group.protocol) : EMPTY_BUFFER,
       assignment: member.assignment,
       owned: group.protocolTypeName === 'consumer' ? assignedPartitions(member.assignment) : null
     }))
@@ -75,11 +75,11 @@ export interface NamedAssignment {
   readonly partitions: readonly number[]
 }
 
-/** Leaves out deleted topics. */
+/** Adds the topic names to an assignment, and omits deleted topics. */
 export function namedAssignment(partitions: TopicPartitions, topics: GroupTopics): NamedAssignment[] {
-  return [...partitions].flatMap(([topicId, numbers]) => {
+  return [...partitions].flatMap(([topicId, partitionIds]) => {
     const topic = topics.topicById(topicId)
-    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: numbers }]
+    return topic === undefined ? [] : [{ topicId, topicName: topic.name, partitions: partitionIds }]
   })
 }
 
@@ -115,8 +115,8 @@ export function describeGroup(group: ClassicGroup | ConsumerGroup, topics: Group
     generation: group.epoch,
     members: [...group.members.values()].map(member => ({
       ...clientOf(member),
-      metadata: EMPTY,
-      assignment: EMPTY,
+      metadata: EMPTY_BUFFER,
+      assignment: EMPTY_BUFFER,
       owned: new Map(byTopicName(ownedBy(member), topics).map(({ topic, partitions }) => [topic, partitions]))
     }))
   }

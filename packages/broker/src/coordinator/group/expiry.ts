@@ -13,7 +13,7 @@ const SCANNED_PER_TURN_MAX = 2_000
  * matches Kafka's defaults.
  */
 const EMPTY_GROUP_RETENTION_MS = 600_000
-const EXPIRY = 'expiry'
+const EXPIRY_TIMER_KEY = 'expiry'
 
 export interface ExpiryOptions extends GroupContext {
   readonly offsets: OffsetMetadataManager
@@ -30,7 +30,7 @@ export class Expiry {
   readonly #emptySinceMs = new WeakMap<Group, number>()
   #remainingGroups: Iterator<Group> | null = null
   /** A group whose expired offsets did not all fit in the last batch. */
-  #unfinished: Group | null = null
+  #unfinishedGroup: Group | null = null
 
   constructor(options: ExpiryOptions) {
     this.#options = options
@@ -39,32 +39,32 @@ export class Expiry {
   /** Schedules the next scan after one check interval. */
   start(): void {
     const { timers, settings } = this.#options
-    timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
+    timers.setSweep(EXPIRY_TIMER_KEY, settings().expiryCheckMs, nowMs => this.#scanBatch(nowMs))
   }
 
-  #step(nowMs: number): GroupResult {
+  #scanBatch(nowMs: number): GroupResult {
     const { timers, probe, forget } = this.#options
     const tombstones = new Tombstones()
     const groupTombstones: GroupRecord[] = []
     const expiredGroups: Group[] = []
     let expiredCount = 0
-    let seenCount = 0
-    for (let group = this.#next(); group !== null; group = this.#next()) {
-      const expired = this.#options.offsets.expire(group, nowMs, tombstones)
-      expiredCount += expired.expiredCount
-      seenCount += expired.expiredCount + expired.retainedCount + 1
-      if (expired.hasMore) {
-        this.#unfinished = group
+    let scannedCount = 0
+    for (let group = this.#nextGroup(); group !== null; group = this.#nextGroup()) {
+      const result = this.#options.offsets.expire(group, nowMs, tombstones)
+      expiredCount += result.expiredCount
+      scannedCount += result.expiredCount + result.retainedCount + 1
+      if (result.hasMore) {
+        this.#unfinishedGroup = group
         break
       }
-      if (this.#isExpired(group, expired, nowMs)) {
+      if (this.#isExpired(group, result, nowMs)) {
         expiredGroups.push(group)
         if (group.isStored) groupTombstones.push(...group.tombstones())
       }
-      if (seenCount >= SCANNED_PER_TURN_MAX) break
+      if (scannedCount >= SCANNED_PER_TURN_MAX) break
     }
     if (this.#remainingGroups === null) this.start()
-    else timers.setSweep(EXPIRY, 0, laterMs => this.#step(laterMs))
+    else timers.setSweep(EXPIRY_TIMER_KEY, 0, laterMs => this.#scanBatch(laterMs))
     const committed = (): void => {
       for (const group of expiredGroups) forget(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
@@ -72,10 +72,10 @@ export class Expiry {
     return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }
   }
 
-  #next(): Group | null {
-    const unfinished = this.#unfinished
-    this.#unfinished = null
-    if (unfinished !== null) return unfinished
+  #nextGroup(): Group | null {
+    const unfinishedGroup = this.#unfinishedGroup
+    this.#unfinishedGroup = null
+    if (unfinishedGroup !== null) return unfinishedGroup
     this.#remainingGroups ??= this.#options.groups()
     const { done, value } = this.#remainingGroups.next()
     if (done !== true) return value

@@ -75,8 +75,8 @@ export class GroupCoordinator {
   }
 
   /** Resolves with one error code per member, in request order. */
-  leave(groupId: string, leaving: readonly MemberIdentity[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.execute(groupId, (shard, nowMs) => shard.leave(groupId, leaving, nowMs))
+  leave(groupId: string, leavingMembers: readonly MemberIdentity[]): Promise<readonly ErrorName[]> {
+    return this.#runtime.execute(groupId, (shard, nowMs) => shard.leave(groupId, leavingMembers, nowMs))
   }
 
   /** Handles a consumer protocol heartbeat: the member joins, stays or leaves. */
@@ -107,15 +107,15 @@ export class GroupCoordinator {
   fetchOffsets(
     groupId: string,
     caller: OffsetCaller,
-    requested: readonly TopicPartition[] | null
+    requestedPartitions: readonly TopicPartition[] | null
   ): Promise<readonly FetchedOffset[]> {
     return this.#runtime.execute(groupId, shard => {
       const offsets = shard.offsetsOf(groupId, caller)
-      if (requested === null) {
+      if (requestedPartitions === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
         return respondIfLeader(allOffsets(offsets, isUnstable))
       }
-      const response = requested.map(({ topic, partition }) => {
+      const response = requestedPartitions.map(({ topic, partition }) => {
         const committed = offsets.get(topic)?.get(partition) ?? null
         return { topic, partition, committed, isUnstable: shard.isUnstable(groupId, topic, partition) }
       })
@@ -178,11 +178,11 @@ function allOffsets(
   offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>,
   isUnstable: (topic: string, partition: number) => boolean
 ): FetchedOffset[] {
-  const all: FetchedOffset[] = []
+  const fetchedOffsets: FetchedOffset[] = []
   for (const [topic, partitions] of offsets) {
     for (const [partition, committed] of partitions) {
-      all.push({ topic, partition, committed, isUnstable: isUnstable(topic, partition) })
+      fetchedOffsets.push({ topic, partition, committed, isUnstable: isUnstable(topic, partition) })
     }
   }
-  return all
+  return fetchedOffsets
 }

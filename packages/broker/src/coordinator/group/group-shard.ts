@@ -53,8 +53,8 @@ const TXN_GROUP_NOT_FOUND_VERSION = 6
 export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #options: GroupShardOptions
   readonly #groups = new Map<string, AnyGroup>()
-  readonly #classic: ClassicGroupManager
-  readonly #consumer: ConsumerGroupManager
+  readonly #classicManager: ClassicGroupManager
+  readonly #consumerManager: ConsumerGroupManager
   readonly #classicMembers: ClassicMembers
   readonly #timeouts: MemberTimeouts
   readonly #offsets: OffsetMetadataManager
@@ -62,24 +62,24 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #expiry: Expiry
   readonly share: ShareShard
   readonly store = new OffsetStore()
-  readonly #pending = new PendingOffsets()
+  readonly #pendingOffsets = new PendingOffsets()
   #isLoaded = false
 
   constructor(options: GroupShardOptions) {
     this.#options = options
-    this.#classic = new ClassicGroupManager({ ...options, find: groupId => this.#classicGroup(groupId) })
-    const consumer = { ...options, find: (groupId: string) => this.#consumerGroup(groupId) }
-    const timeouts = new MemberTimeouts(consumer)
+    this.#classicManager = new ClassicGroupManager({ ...options, find: groupId => this.#classicGroup(groupId) })
+    const consumerContext = { ...options, find: (groupId: string) => this.#consumerGroup(groupId) }
+    const timeouts = new MemberTimeouts(consumerContext)
     const regexes = new RegexRefresh({
-      ...consumer,
+      ...consumerContext,
       onEpochBump: ({ groupId }, nowMs) => timeouts.reportRebalance(groupId, 'topics_changed', nowMs)
     })
     this.#timeouts = timeouts
-    this.#consumer = new ConsumerGroupManager({ ...options, timeouts, regexes })
+    this.#consumerManager = new ConsumerGroupManager({ ...options, timeouts, regexes })
     this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
-    this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pending })
-    this.#orphans = new OrphanedOffsets(this.store, this.#pending, options.timers)
+    this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pendingOffsets })
+    this.#orphans = new OrphanedOffsets(this.store, this.#pendingOffsets, options.timers)
     this.#expiry = new Expiry({
       ...options,
       offsets: this.#offsets,
@@ -99,8 +99,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   replay(record: GroupRecord, writtenMs: number, producerId: number): void {
     switch (record.kind) {
       case 'offset':
-        if (producerId >= 0) return this.#pending.add(producerId, record)
-        this.#pending.supersede(record)
+        if (producerId >= 0) return this.#pendingOffsets.add(producerId, record)
+        this.#pendingOffsets.supersede(record)
         return this.#replayOffset(record)
       case 'classic-group':
         return this.#replayClassic(record)
@@ -124,7 +124,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** Applies the transaction's pending offsets on commit, and discards them on abort. */
   transactionEnded(producerId: number, isCommit: boolean, nowMs: number): void {
-    for (const record of this.#pending.end(producerId, isCommit)) {
+    for (const record of this.#pendingOffsets.end(producerId, isCommit)) {
       this.#replayOffset(record)
       if (this.#isLoaded && !this.#groups.has(record.groupId)) this.#findOrCreate(record.groupId, nowMs)
     }
@@ -135,7 +135,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     // Offsets without a group record belong to an empty classic group.
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
-      if (group.type === 'classic') this.#classic.loaded(group, nowMs)
+      if (group.type === 'classic') this.#classicManager.loaded(group, nowMs)
       else if (group.type === 'consumer') this.#timeouts.loaded(group)
     }
     this.share.loaded()
@@ -143,11 +143,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   unloaded(error: ErrorName): void {
-    for (const group of this.#groups.values()) if (group.type === 'classic') this.#classic.forget(group, error)
+    for (const group of this.#groups.values()) if (group.type === 'classic') this.#classicManager.forget(group, error)
     this.#groups.clear()
   }
 
-  /** `reply` is called once. */
+  /** Handles JoinGroup, and calls `reply` once. */
   join(groupId: string, request: JoinRequest, reply: (response: JoinResponse) => void, nowMs: number): GroupResult {
     const { memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
@@ -159,57 +159,58 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       reply(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId))
       return nothing()
     }
-    const existing = this.#consumerGroup(groupId)
-    if (existing?.isEmpty === false) return this.#classicMembers.join(existing, request, reply, nowMs)
+    const existingGroup = this.#consumerGroup(groupId)
+    if (existingGroup?.isEmpty === false) return this.#classicMembers.join(existingGroup, request, reply, nowMs)
     if (memberId !== '' && this.#classicGroup(groupId) === undefined) {
       reply(joinFailure('UNKNOWN_MEMBER_ID', memberId))
       return nothing()
     }
-    if (existing === undefined) return this.#classic.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
+    if (existingGroup === undefined)
+      return this.#classicManager.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
     // An empty group takes the protocol of its first member. The conversion must not restart offset retention.
-    const group = ClassicGroup.emptySince(groupId, existing.emptySinceMs)
+    const group = ClassicGroup.emptySince(groupId, existingGroup.emptySinceMs)
     this.#groups.set(groupId, group)
-    const records = [...existing.tombstones(), group.toRecord(() => Buffer.alloc(0))]
-    const step = this.#classic.join(group, request, reply, nowMs)
-    return { ...step, records: [...records, ...step.records], isApplied: true }
+    const records = [...existingGroup.tombstones(), group.toRecord(() => Buffer.alloc(0))]
+    const joinResult = this.#classicManager.join(group, request, reply, nowMs)
+    return { ...joinResult, records: [...records, ...joinResult.records], isApplied: true }
   }
 
-  /** `reply` is called once, unless it throws CoordinatorError. */
+  /** Handles SyncGroup. Either calls `reply` once, or throws CoordinatorError. */
   sync(groupId: string, request: SyncRequest, reply: (response: SyncResponse) => void, nowMs: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
-    if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
+    if (group.type === 'classic') return this.#classicManager.sync(group, request, reply, nowMs)
     return this.#classicMembers.sync(group, request, reply)
   }
 
   heartbeat(groupId: string, member: MemberIdentity, generation: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
-    if (group.type === 'classic') this.#classic.heartbeat(group, member, generation)
+    if (group.type === 'classic') this.#classicManager.heartbeat(group, member, generation)
     else this.#classicMembers.heartbeat(group, member, generation)
     return nothing()
   }
 
-  leave(groupId: string, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
+  leave(groupId: string, leavingMembers: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     const group = this.#groupForClassicRequest(groupId)
-    if (group.type === 'classic') return this.#classic.leave(group, leaving, nowMs)
-    return this.#classicMembers.leave(group, leaving, nowMs)
+    if (group.type === 'classic') return this.#classicManager.leave(group, leavingMembers, nowMs)
+    return this.#classicMembers.leave(group, leavingMembers, nowMs)
   }
 
   /** Used only by the testkit. */
   forceRebalance(group: ClassicGroup, nowMs: number): GroupResult {
-    return this.#classic.forceRebalance(group, nowMs)
+    return this.#classicManager.forceRebalance(group, nowMs)
   }
 
   /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
-    const existing = this.#consumerGroup(groupId)
-    if (existing === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
+    const existingGroup = this.#consumerGroup(groupId)
+    if (existingGroup === undefined && request.memberEpoch !== JOIN_EPOCH) throw groupNotFoundError(groupId)
     if (request.memberEpoch < JOIN_EPOCH)
-      return this.#consumer.leave(existing ?? this.#newConsumerGroup(groupId), request, nowMs)
-    if (existing !== undefined) return this.#consumer.heartbeat(existing, request, nowMs)
-    const { group, records } = this.#asConsumer(groupId, nowMs)
-    const result = this.#consumer.heartbeat(group, request, nowMs)
+      return this.#consumerManager.leave(existingGroup ?? this.#newConsumerGroup(groupId), request, nowMs)
+    if (existingGroup !== undefined) return this.#consumerManager.heartbeat(existingGroup, request, nowMs)
+    const { group, records } = this.#toConsumerGroup(groupId, nowMs)
+    const result = this.#consumerManager.heartbeat(group, request, nowMs)
     return { ...result, records: [...records, ...result.records] }
   }
 
@@ -223,11 +224,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const validator = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
       const notFoundVersion = caller.isTransactional ? TXN_GROUP_NOT_FOUND_VERSION : GROUP_NOT_FOUND_VERSION
-      if (caller.apiVersion >= notFoundVersion) throw notFound(groupId)
+      if (caller.apiVersion >= notFoundVersion) throw groupNotFoundError(groupId)
       throw new CoordinatorError('ILLEGAL_GENERATION', `group ${groupId} does not exist`)
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
-    if (group?.type === 'classic') this.#classic.committed(group, caller.memberId)
+    if (group?.type === 'classic') this.#classicManager.committed(group, caller.memberId)
     const result = this.#offsets.commit(groupId, request.commits, { ...request, validator })
     return request.transaction === undefined ? result : { ...result, transaction: request.transaction }
   }
@@ -243,11 +244,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** Whether an open transaction has a pending offset commit for the partition. */
   isUnstable(groupId: string, topic: string, partition: number): boolean {
-    return this.#pending.has(groupId, topic, partition)
+    return this.#pendingOffsets.has(groupId, topic, partition)
   }
 
   deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
-    const group = this.#existing(groupId)
+    const group = this.#requireGroup(groupId)
     group.checkOffsetDeletion()
     return this.#offsets.delete(group, partitions)
   }
@@ -257,11 +258,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#orphans.topicsDeleted(topics)
   }
 
-  /**
-   * Responds with false if the tombstones need another batch, and so another call. `withMembers` is for the testkit.
-   */
+  /** Responds with false if more tombstones remain, so the caller must repeat it. `withMembers` is for the testkit. */
   deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
-    const group = this.#existing(groupId)
+    const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
     const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shares.records]
@@ -278,23 +277,23 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       return offsets.offsetDeleted(key)
     }
     const { offset, leaderEpoch, metadata, commitTimestamp: commitMs, expireTimestamp: expireMs } = value
-    const committed = { offset, leaderEpoch, metadata, commitMs, expireMs }
+    const committedOffset = { offset, leaderEpoch, metadata, commitMs, expireMs }
     const before = this.store.get(groupId, topic, partition)
-    this.store.put(groupId, topic, partition, committed)
-    offsets.offsetStored(key, committed, { isLive: this.#isLoaded, before })
+    this.store.put(groupId, topic, partition, committedOffset)
+    offsets.offsetStored(key, committedOffset, { isLive: this.#isLoaded, before })
   }
 
   #replayClassic({ groupId, value }: ClassicGroupRecord): void {
-    const existing = this.#classicGroup(groupId)
-    if (existing !== undefined) this.#classic.forget(existing, 'REBALANCE_IN_PROGRESS')
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup !== undefined) this.#classicManager.forget(existingGroup, 'REBALANCE_IN_PROGRESS')
     if (value === null) {
-      if (existing !== undefined) this.#groups.delete(groupId)
+      if (existingGroup !== undefined) this.#groups.delete(groupId)
       return
     }
     const group = ClassicGroup.fromRecord(groupId, value)
     this.#groups.set(groupId, group)
     // After loading, only a downgrade gets here: other classic group records are applied before they are written.
-    if (this.#isLoaded) this.#classic.loaded(group, group.stateSinceMs)
+    if (this.#isLoaded) this.#classicManager.loaded(group, group.stateSinceMs)
   }
 
   #replayConsumer(record: ConsumerRecord, writtenMs: number): void {
@@ -302,8 +301,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     let group = this.#consumerGroup(groupId)
     if (group === undefined) {
       if (record.value === null) return
-      const classic = this.#classicGroup(groupId)
-      if (classic !== undefined) this.#classic.forget(classic, 'REBALANCE_IN_PROGRESS')
+      const classicGroup = this.#classicGroup(groupId)
+      if (classicGroup !== undefined) this.#classicManager.forget(classicGroup, 'REBALANCE_IN_PROGRESS')
       this.#groups.set(groupId, (group = this.#newConsumerGroup(groupId)))
     }
     if (group.replay(record, writtenMs)) this.#groups.delete(groupId)
@@ -324,20 +323,20 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   #findOrCreate(groupId: string, nowMs: number): ClassicGroup {
-    const existing = this.#classicGroup(groupId)
-    if (existing !== undefined) return existing
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup !== undefined) return existingGroup
     const group = new ClassicGroup(groupId, nowMs)
     this.#groups.set(groupId, group)
     return group
   }
 
   /** Creates or upgrades a consumer protocol group, and returns it with the records that store the conversion. */
-  #asConsumer(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
+  #toConsumerGroup(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
     const group = this.#newConsumerGroup(groupId)
-    const existing = this.#classicGroup(groupId)
-    if (existing === undefined) return { group, records: [] }
-    if (existing.isEmpty) return { group, records: existing.isStored ? existing.tombstones() : [] }
-    const records = upgrade(this.#options, existing, nowMs)
+    const existingGroup = this.#classicGroup(groupId)
+    if (existingGroup === undefined) return { group, records: [] }
+    if (existingGroup.isEmpty) return { group, records: existingGroup.isStored ? existingGroup.tombstones() : [] }
+    const records = upgrade(this.#options, existingGroup, nowMs)
     if (records === null) throw notConsumerGroup(groupId)
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
@@ -346,9 +345,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return { group, records }
   }
 
-  #existing(groupId: string): AnyGroup {
+  #requireGroup(groupId: string): AnyGroup {
     const group = this.#groups.get(groupId)
-    if (group === undefined) throw notFound(groupId)
+    if (group === undefined) throw groupNotFoundError(groupId)
     return group
   }
 
@@ -361,13 +360,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
   #removeExpired(group: Group): void {
-    const existing = this.#groups.get(group.groupId)
-    if (existing !== undefined && (existing !== group || !group.isUnused)) return
+    const existingGroup = this.#groups.get(group.groupId)
+    if (existingGroup !== undefined && (existingGroup !== group || !group.isUnused)) return
     this.#groups.delete(group.groupId)
     this.#options.probe.groupDeleted(group.groupId)
   }
 }
 
-function notFound(groupId: string): CoordinatorError {
+function groupNotFoundError(groupId: string): CoordinatorError {
   return new CoordinatorError('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`)
 }

@@ -60,18 +60,24 @@ export class Groups {
       clock,
       format: { encode: encodeGroupRecord, decode: decodeGroupRecord },
       createShard: timers => {
-        const shared = { prng, probe, offsets: listener, topics: this.#topics, patterns }
+        const dependencies = { prng, probe, offsets: listener, topics: this.#topics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         const shareSettings = (groupId: string) =>
           shareMembership(controller.image.configsOf('group', groupId), settings())
-        return new GroupShard({ ...shared, timers, timing, shareSettings, settings: () => groupSettings(settings()) })
+        return new GroupShard({
+          ...dependencies,
+          timers,
+          timing,
+          shareSettings,
+          settings: () => groupSettings(settings())
+        })
       },
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       probe: hostProbe
     })
     this.coordinator = new GroupCoordinator(this.runtime, { topics: controller.image, patterns })
-    controller.onImage(changed => {
-      this.#forgetDeleted(changed)
+    controller.onImage(changedTopics => {
+      this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()
       return null
     })
@@ -108,10 +114,10 @@ export class Groups {
   }
 
   /** Deletes the offsets of deleted topics synchronously, before a commit for a recreated topic can arrive. */
-  #forgetDeleted(changed: ReadonlySet<string>): void {
-    const deleted = new Set<string>()
-    for (const name of changed) if (this.#topics.topicByName(name) === undefined) deleted.add(name)
-    if (deleted.size > 0) this.runtime.scheduleAll(shard => shard.topicsDeleted(deleted))
+  #deleteOrphanedOffsets(changedTopics: ReadonlySet<string>): void {
+    const deletedTopics = new Set<string>()
+    for (const name of changedTopics) if (this.#topics.topicByName(name) === undefined) deletedTopics.add(name)
+    if (deletedTopics.size > 0) this.runtime.scheduleAll(shard => shard.topicsDeleted(deletedTopics))
   }
 }
 
@@ -125,16 +131,16 @@ function withListener(probe: GroupProbe, listener: GroupListener): GroupProbe {
   }
 }
 
-function groupTiming(own: ReadonlyMap<string, string>, broker: ConfigValues): GroupTiming {
+function groupTiming(overrides: ReadonlyMap<string, string>, broker: ConfigValues): GroupTiming {
   return {
-    sessionTimeoutMs: groupValue('consumer.session.timeout.ms', own, broker),
-    heartbeatIntervalMs: groupValue('consumer.heartbeat.interval.ms', own, broker),
-    assignmentIntervalMs: groupValue('consumer.assignment.interval.ms', own, broker)
+    sessionTimeoutMs: groupValue('consumer.session.timeout.ms', overrides, broker),
+    heartbeatIntervalMs: groupValue('consumer.heartbeat.interval.ms', overrides, broker),
+    assignmentIntervalMs: groupValue('consumer.assignment.interval.ms', overrides, broker)
   }
 }
 
-function shareMembership(own: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
-  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(own, broker)
+function shareMembership(overrides: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
+  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(overrides, broker)
   return { sessionTimeoutMs, heartbeatIntervalMs, membersMax: broker['group.share.max.size'] }
 }
 

@@ -21,13 +21,15 @@ export function offsetResetHandlers(
         )
         return respondIfLeader(shard.find(groupId) === undefined ? null : offsets)
       }),
-    // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
+    // An atomic compare-and-set, so that a reset never overwrites a concurrent commit, even if it is retried.
     resetOffsets: (groupId, resets) =>
       runtime.execute(groupId, (shard, nowMs) => {
-        const committed = shard.offsetsOf(groupId, ADMINISTRATOR)
-        const found = resets.map(({ topic, partition }) => committed.get(topic)?.get(partition)?.offset ?? null)
+        const groupOffsets = shard.offsetsOf(groupId, ADMINISTRATOR)
+        const currentOffsets = resets.map(
+          ({ topic, partition }) => groupOffsets.get(topic)?.get(partition)?.offset ?? null
+        )
         const commits = resets
-          .filter(({ from }, at) => found[at] === from)
+          .filter(({ from }, at) => currentOffsets[at] === from)
           .map(({ topic, partition, offset }) => {
             const topicId = image.topicByName(topic)?.id ?? ''
             return { topic, topicId, partition, offset, leaderEpoch: -1, metadata: null }
@@ -38,7 +40,7 @@ export function offsetResetHandlers(
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
         const errors = result.response.values()
         const response = resets.map(({ from }, at) => {
-          const previous = found[at] ?? null
+          const previous = currentOffsets[at] ?? null
           return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
         })
         return { ...result, response }

@@ -2,7 +2,7 @@
 import type { MemberEvent } from './group-probe.ts'
 
 /** Longer names are truncated: clients choose them. */
-const TEXT_MAX = 256
+const NAME_LENGTH_MAX = 256
 
 export type GroupEvent =
   | {
@@ -40,11 +40,11 @@ export const TIMELINE_LIMITS: TimelineLimits = { eventsPerGroup: 200, eventsMax:
 export class GroupTimelines {
   readonly #limits: TimelineLimits
   /** Event id → its group; in the order of the ids. */
-  readonly #order = new Map<number, string>()
+  readonly #groupByEventId = new Map<number, string>()
   /** Each group's events, oldest first. */
   readonly #groups = new Map<string, TimelineEvent[]>()
   /** The groups with unsaved changes. Null until a history store calls `markChanged`. */
-  #changed: Set<string> | null = null
+  #changedGroups: Set<string> | null = null
   #nextId = 1
 
   constructor(limits: TimelineLimits = TIMELINE_LIMITS) {
@@ -52,7 +52,7 @@ export class GroupTimelines {
   }
 
   get eventCount(): number {
-    return this.#order.size
+    return this.#groupByEventId.size
   }
 
   get groupCount(): number {
@@ -60,7 +60,7 @@ export class GroupTimelines {
   }
 
   add(group: string, timeMs: number, event: GroupEvent): void {
-    this.#append(group, { ...shortened(event), id: Math.floor(timeMs), timeMs })
+    this.#append(group, { ...truncateNames(event), id: Math.floor(timeMs), timeMs })
   }
 
   #append(group: string, event: TimelineEvent): void {
@@ -70,10 +70,10 @@ export class GroupTimelines {
     const events = this.#groups.get(group) ?? []
     if (events.length === 0) this.#groups.set(group, events)
     events.push({ ...event, id })
-    this.#order.set(id, group)
+    this.#groupByEventId.set(id, group)
     this.#noteChange(group)
     if (events.length > eventsPerGroup) this.#dropFirst(group, events)
-    if (this.#order.size > eventsMax) this.#dropOldest()
+    if (this.#groupByEventId.size > eventsMax) this.#dropOldest()
   }
 
   /** The events of a group with ids above `afterId`, oldest first. */
@@ -83,7 +83,7 @@ export class GroupTimelines {
 
   /** Drops the events of a deleted group. */
   forget(group: string): void {
-    for (const { id } of this.#groups.get(group) ?? []) this.#order.delete(id)
+    for (const { id } of this.#groups.get(group) ?? []) this.#groupByEventId.delete(id)
     this.#groups.delete(group)
     this.#noteChange(group)
   }
@@ -93,17 +93,17 @@ export class GroupTimelines {
   }
 
   /** Puts stored events before those that were added since startup. */
-  restore(stored: ReadonlyMap<string, readonly TimelineEvent[]>): void {
-    const flatten = (timelines: typeof stored) =>
+  restore(storedTimelines: ReadonlyMap<string, readonly TimelineEvent[]>): void {
+    const flatten = (timelines: typeof storedTimelines) =>
       [...timelines]
         .flatMap(([group, events]) => events.map(event => ({ group, event })))
         .sort((a, b) => a.event.id - b.event.id)
-    const isDeleted = (group: string): boolean => this.#changed?.has(group) === true && !this.#groups.has(group)
-    const all = [...flatten(stored).filter(({ group }) => !isDeleted(group)), ...flatten(this.#groups)]
+    const isDeleted = (group: string): boolean => this.#changedGroups?.has(group) === true && !this.#groups.has(group)
+    const allEvents = [...flatten(storedTimelines).filter(({ group }) => !isDeleted(group)), ...flatten(this.#groups)]
     this.#groups.clear()
-    this.#order.clear()
+    this.#groupByEventId.clear()
     this.#nextId = 1
-    for (const { group, event } of all) this.#append(group, event)
+    for (const { group, event } of allEvents) this.#append(group, event)
   }
 
   expire(beforeMs: number): void {
@@ -113,47 +113,47 @@ export class GroupTimelines {
   }
 
   get hasChanges(): boolean {
-    return (this.#changed?.size ?? 0) > 0
+    return (this.#changedGroups?.size ?? 0) > 0
   }
 
-  /** Also starts the tracking of changes. */
+  /** Marks the groups as having unsaved changes. The first call enables change tracking. */
   markChanged(groups: Iterable<string>): void {
-    this.#changed ??= new Set()
-    for (const group of groups) this.#changed.add(group)
+    this.#changedGroups ??= new Set()
+    for (const group of groups) this.#changedGroups.add(group)
   }
 
   /** The groups whose events have changed since the last call. */
   takeChanges(): string[] {
-    const groups = [...(this.#changed ?? [])]
-    this.#changed?.clear()
+    const groups = [...(this.#changedGroups ?? [])]
+    this.#changedGroups?.clear()
     return groups
   }
 
   #noteChange(group: string): void {
-    this.#changed?.add(group)
+    this.#changedGroups?.add(group)
     // The history store is failing, so bound the set. The store compares all groups when it reopens.
-    if ((this.#changed?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changed?.clear()
+    if ((this.#changedGroups?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changedGroups?.clear()
   }
 
   #dropOldest(): void {
-    for (const group of this.#order.values()) return this.#dropFirst(group, this.#groups.get(group) ?? [])
+    for (const group of this.#groupByEventId.values()) return this.#dropFirst(group, this.#groups.get(group) ?? [])
   }
 
   #dropFirst(group: string, events: TimelineEvent[]): void {
-    const first = events.shift()
-    if (first !== undefined) this.#order.delete(first.id)
+    const oldestEvent = events.shift()
+    if (oldestEvent !== undefined) this.#groupByEventId.delete(oldestEvent.id)
     if (events.length === 0) this.#groups.delete(group)
     this.#noteChange(group)
   }
 }
 
-function shortened(event: GroupEvent): GroupEvent {
-  if ('reason' in event) return { ...event, reason: event.reason.slice(0, TEXT_MAX) }
+function truncateNames(event: GroupEvent): GroupEvent {
+  if ('reason' in event) return { ...event, reason: event.reason.slice(0, NAME_LENGTH_MAX) }
   const { memberId, clientId, instanceId } = event
   return {
     ...event,
-    memberId: memberId.slice(0, TEXT_MAX),
-    clientId: clientId.slice(0, TEXT_MAX),
-    instanceId: instanceId?.slice(0, TEXT_MAX) ?? null
+    memberId: memberId.slice(0, NAME_LENGTH_MAX),
+    clientId: clientId.slice(0, NAME_LENGTH_MAX),
+    instanceId: instanceId?.slice(0, NAME_LENGTH_MAX) ?? null
   }
 }

@@ -54,27 +54,27 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     const host = this.#hostOfKey(key)
     if (host !== undefined) return host.execute(run)
     // FindCoordinator may have named this broker before it has learned of the new topic, or opened the partition.
-    const pending = this.#isClosed
+    const leadershipChange = this.#isClosed
       ? null
       : this.#options.pendingLeadership?.(this.#options.topic, this.partitionOf(key))
-    const retry = (): Promise<T> => this.#hostOfKey(key)?.execute(run) ?? Promise.reject(this.#noHost())
-    return pending?.then(retry, retry) ?? Promise.reject(this.#noHost())
+    const retry = (): Promise<T> => this.#hostOfKey(key)?.execute(run) ?? Promise.reject(this.#notCoordinatorError())
+    return leadershipChange?.then(retry, retry) ?? Promise.reject(this.#notCoordinatorError())
   }
 
   /** Runs an operation on every active shard. `isLoading` reports whether a loading shard was skipped. */
   async executeAll<T>(
     run: (shard: S, nowMs: number) => CoordinatorResult<R, T>
   ): Promise<{ responses: T[]; isLoading: boolean }> {
-    if (this.#isClosed) throw this.#noHost()
+    if (this.#isClosed) throw this.#notCoordinatorError()
     const hosts = [...this.#hosts.values()]
-    const active = hosts.filter(({ shard }) => shard !== null)
+    const activeHosts = hosts.filter(({ shard }) => shard !== null)
     return {
-      responses: await Promise.all(active.map(host => host.execute(run))),
+      responses: await Promise.all(activeHosts.map(host => host.execute(run))),
       isLoading: hosts.some(host => host.isLoading)
     }
   }
 
-  /** See ShardHost.catchUp. A shard whose log cannot be read has no timers. */
+  /** Runs the timers that are due after broker time was advanced. A shard that failed to load has no timers. */
   async catchUp(): Promise<void> {
     await Promise.all([...this.#hosts.values()].filter(host => !host.isFailed).map(host => host.catchUp()))
   }
@@ -85,10 +85,10 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return host?.leadership.replica.log.transactionOf(producerId) ?? null
   }
 
-  /** See ShardHost.endTransaction. */
+  /** Appends a transaction marker to the partition; see `ShardHost.endTransaction`. */
   async endTransaction(partition: number, marker: EndMarker): Promise<void> {
     const host = this.#hostOf(partition)
-    if (host === undefined) throw this.#noHost()
+    if (host === undefined) throw this.#notCoordinatorError()
     await host.endTransaction(marker)
   }
 
@@ -137,10 +137,10 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
 
   /** Returns the partition's host. After a leadership change it creates one, and starts a time-sliced load. */
   #hostOf(index: number): ShardHost<S, R> | undefined {
-    const existing = this.#hosts.get(index)
+    const existingHost = this.#hosts.get(index)
     const leadership = this.#isClosed ? 'NOT_COORDINATOR' : this.#options.leader(index)
-    if (existing !== undefined && existing.leadership === leadership) return existing
-    if (existing !== undefined) this.#resign(index)
+    if (existingHost !== undefined && existingHost.leadership === leadership) return existingHost
+    if (existingHost !== undefined) this.#resign(index)
     if (typeof leadership === 'string') return undefined
     const host = new ShardHost({ ...this.#options, leadership })
     this.#hosts.set(index, host)
@@ -153,7 +153,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     this.#hosts.delete(index)
   }
 
-  #noHost(): CoordinatorError {
+  #notCoordinatorError(): CoordinatorError {
     // NOT_COORDINATOR makes clients send FindCoordinator again.
     if (this.#isClosed) return new CoordinatorError('NOT_COORDINATOR', 'the broker is stopping')
     const { topic, partitionCount } = this.#options

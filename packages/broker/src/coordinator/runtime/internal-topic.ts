@@ -53,8 +53,8 @@ export class InternalTopic {
       ['segment.bytes', String(segmentBytes)]
     ])
     const topic = { name: this.name, partitionCount, replicationFactor, assignments: null, configs }
-    const [created] = await this.#controller.createTopics([topic], { validateOnly: false })
-    const errorName = created === undefined ? 'UNKNOWN_SERVER_ERROR' : (errorByCode(created.errorCode)?.name ?? 'NONE')
+    const [result] = await this.#controller.createTopics([topic], { validateOnly: false })
+    const errorName = result === undefined ? 'UNKNOWN_SERVER_ERROR' : (errorByCode(result.errorCode)?.name ?? 'NONE')
     return errorName === 'TOPIC_ALREADY_EXISTS' ? 'NONE' : errorName
   }
 }

@@ -34,19 +34,19 @@ export function* replayLog<R>(options: ReplayOptions<R>): Generator<void, void> 
   const untilOffset = replica.log.logEndOffset
   let fromOffset = replica.sharedLogStart
   while (fromOffset < untilOffset) {
-    const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
-    if (read.buffer !== null) replayBatches(read.buffer, options)
-    fromOffset = read.nextOffset
-    read.release()
+    const readResult = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    if (readResult.buffer !== null) replayBatches(readResult.buffer, options)
+    fromOffset = readResult.nextOffset
+    readResult.release()
     yield
   }
 }
 
 function replayBatches<R>(buffer: Buffer, options: ReplayOptions<R>): void {
   const { format, onRecord, onSkipped } = options
-  walkBatches(buffer, (at, sizeBytes) => {
+  walkBatches(buffer, (position, sizeBytes) => {
     if (sizeBytes <= HEADER_BYTES) return
-    const batch = buffer.subarray(at, at + sizeBytes)
+    const batch = buffer.subarray(position, position + sizeBytes)
     // A flipped bit can decode as a valid offset or transaction state.
     if (readCrc(batch, 0) !== computeCrc(batch, 0, sizeBytes)) {
       const error = new Error('the batch fails its CRC check')

@@ -45,7 +45,7 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
   readonly probe: ShardProbe
 }
 
-/** A timer that fires earlier when a test skips time. */
+/** A timer that fires earlier when a test advances broker time. */
 interface SkippableTimer<R> {
   readonly operation: TimerOperation<R>
   readonly delayMs: number
@@ -64,7 +64,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly #options: HostOptions<S, R>
   readonly #timers: Timers
   readonly #skippableTimers = new Map<string, SkippableTimer<R>>()
-  readonly #pending: DeferredResponses
+  readonly #deferredResponses: DeferredResponses
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
   #state: State = 'loading'
@@ -77,13 +77,13 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.leadership = options.leadership
     this.#options = options
     this.#timers = new Timers(options.clock)
-    this.#pending = new DeferredResponses(options.clock, options.commitTimeoutMs)
+    this.#deferredResponses = new DeferredResponses(options.clock, options.commitTimeoutMs)
     this.#shard = options.createShard(
       {
         set: (key, delayMs, operation) => this.#setTimer(key, delayMs, operation),
         setDeadline: (key, deadline, operation) =>
-          this.#setSkippable(key, { operation, deadline, delayMs: this.#leftMs(deadline) }),
-        setSweep: (key, delayMs, operation) => this.#setSkippable(key, { operation, deadline: null, delayMs }),
+          this.#setSkippableTimer(key, { operation, deadline, delayMs: this.#remainingMs(deadline) }),
+        setSweep: (key, delayMs, operation) => this.#setSkippableTimer(key, { operation, deadline: null, delayMs }),
         ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
         cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key)
@@ -113,9 +113,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const { replica } = this.leadership
     const { index } = replica
     const startedMs = clock.monotonicMs()
-    let records = 0
+    let recordCount = 0
     const onRecord = (record: R, writtenMs: number, producerId: number): void => {
-      records++
+      recordCount++
       this.#shard.replay(record, writtenMs, producerId)
     }
     const onTransactionEnd = (producerId: number, isCommit: boolean, writtenMs: number): void =>
@@ -135,7 +135,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#state = 'active'
     this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
-    probe.loaded(index, clock.monotonicMs() - startedMs, records)
+    probe.loaded(index, clock.monotonicMs() - startedMs, recordCount)
     for (const operation of this.#afterLoad.splice(0)) operation()
   }
 
@@ -144,9 +144,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#checkActive()
     try {
       const result = run(this.#shard, this.#options.clock.wallMs())
-      const responded = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
+      const responsePromise = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
       const [response] = await Promise.all([
-        responded,
+        responsePromise,
         result.confirmsLeadership === true ? this.#confirmLeadership() : undefined
       ])
       return response
@@ -183,27 +183,31 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   endTransaction(marker: EndMarker): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#checkActive()
-      const appended = this.leadership.appendMarker(marker)
-      this.#endOffset = appended.lastOffset + 1
-      this.leadership.commitLater(appended)
+      const appendResult = this.leadership.appendMarker(marker)
+      this.#endOffset = appendResult.lastOffset + 1
+      this.leadership.commitLater(appendResult)
       this.#shard.transactionEnded?.(marker.producerId, marker.isCommit, marker.timestamp)
       this.#applyResult({ records: [], response: undefined }, resolve, reject)
     })
   }
 
   /**
-   * After a time skip: runs the sweeps and the deadlines that have passed. Resolves when their records are committed.
-   * Rejects with CoordinatorError, also while the shard is loading.
+   * Runs the expiry scans and the overdue timers after broker time was advanced. Resolves when their records are
+   * committed. Rejects with CoordinatorError, also while the shard is loading.
    */
   async catchUp(): Promise<void> {
     this.#checkActive()
     for (const [key, timer] of Array.from(this.#skippableTimers)) {
-      this.#setSkippable(key, { ...timer, delayMs: timer.deadline === null ? 0 : this.#leftMs(timer.deadline) })
+      this.#setSkippableTimer(key, {
+        ...timer,
+        delayMs: timer.deadline === null ? 0 : this.#remainingMs(timer.deadline)
+      })
     }
-    // A long sweep continues through further timers without a delay.
-    const nextDue = (): [string, SkippableTimer<R>] | undefined =>
+    // A long expiry scan continues by setting further timers with zero delay.
+    const nextDueTimer = (): [string, SkippableTimer<R>] | undefined =>
       [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
-    for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].operation)
+    for (let dueTimer = nextDueTimer(); dueTimer !== undefined; dueTimer = nextDueTimer())
+      await this.#fire(dueTimer[0], dueTimer[1].operation)
     await this.execute(nothing)
   }
 
@@ -215,14 +219,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.leadership.unwatch(this)
     this.#timers.cancelAll()
     this.#skippableTimers.clear()
-    this.#pending.failAll()
+    this.#deferredResponses.failAll()
     this.#shard.unloaded(error)
   }
 
   /** FetchWatcher: the high watermark has moved, or the leadership has ended. */
   wake(): void {
     if (this.leadership.endedBy !== null) return this.close('NOT_COORDINATOR')
-    this.#pending.advance(this.leadership.replica.highWatermark)
+    this.#deferredResponses.advance(this.leadership.replica.highWatermark)
   }
 
   #checkActive(): void {
@@ -258,14 +262,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
         for (const record of records) this.#shard.replay(record, writtenMs, producerId)
       }
     }
-    const done = (): void => {
+    const onCommitted = (): void => {
       committed?.()
       resolve(response)
     }
-    if (this.#endOffset <= this.leadership.replica.highWatermark) return done()
-    this.#pending.push({
+    if (this.#endOffset <= this.leadership.replica.highWatermark) return onCommitted()
+    this.#deferredResponses.push({
       endOffset: this.#endOffset,
-      committed: done,
+      committed: onCommitted,
       timedOut: () => {
         const errorName = this.#state === 'closed' ? 'NOT_COORDINATOR' : 'COORDINATOR_NOT_AVAILABLE'
         failed?.(errorName)
@@ -283,9 +287,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#builder.reset()
     for (const record of records) this.#builder.append({ ...format.encode(record), headers: [], timestamp })
     const batch = this.#builder.build(transaction === undefined ? {} : { ...transaction, isTransactional: true })
-    const appended = this.leadership.appendInternal(batch, transaction?.admission)
-    this.#endOffset = appended.lastOffset + 1
-    this.leadership.commitLater(appended)
+    const appendResult = this.leadership.appendInternal(batch, transaction?.admission)
+    this.#endOffset = appendResult.lastOffset + 1
+    this.leadership.commitLater(appendResult)
     return timestamp
   }
 
@@ -300,7 +304,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
-  #setSkippable(key: string, timer: SkippableTimer<R>): void {
+  #setSkippableTimer(key: string, timer: SkippableTimer<R>): void {
     this.#setTimer(key, timer.delayMs, timer.operation)
     if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#skippableTimers.set(key, timer)
   }
@@ -310,7 +314,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#skippableTimers.delete(key)
   }
 
-  #leftMs({ sinceMs, afterMs }: Deadline): number {
+  #remainingMs({ sinceMs, afterMs }: Deadline): number {
     const { clock } = this.#options
     return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
   }
@@ -322,7 +326,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       await this.execute((_shard, nowMs) => operation(nowMs))
     } catch (error) {
       if (error instanceof CoordinatorError && this.#state === 'active') {
-        if (isSkippable) this.#setSkippable(key, { operation, deadline: null, delayMs: TIMER_RETRY_MS })
+        if (isSkippable) this.#setSkippableTimer(key, { operation, deadline: null, delayMs: TIMER_RETRY_MS })
         else this.#setTimer(key, TIMER_RETRY_MS, operation)
       }
       throw error

@@ -58,11 +58,11 @@ export interface Deadline {
 export interface ShardTimers<R> {
   /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
   set(key: string, delayMs: number, operation: TimerOperation<R>): void
-  /** Like `set`, for a deadline of stored state, which a test's time skips bring closer. */
+  /** Like `set`, for a deadline of stored state. The timer fires earlier if a test advances broker time. */
   setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void
-  /** Like `set`, for a periodic search for expired state, which also runs after every time skip. */
+  /** Like `set`, for a periodic scan for expired state. The scan also runs whenever a test advances broker time. */
   setSweep(key: string, delayMs: number, operation: TimerOperation<R>): void
-  /** The age by which stored state expires: it includes time skips. */
+  /** The age of stored state for expiry, including any time by which a test has advanced broker time. */
   ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
   has(key: string): boolean
@@ -75,11 +75,11 @@ export interface RecordFormat<R> {
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
-const NOTHING: CoordinatorResult<never, void> = { records: [], response: undefined }
+const EMPTY_RESULT: CoordinatorResult<never, void> = { records: [], response: undefined }
 
 /** A result without records or a response. */
 export function nothing(): CoordinatorResult<never, void> {
-  return NOTHING
+  return EMPTY_RESULT
 }
 
 /** A result without records. */

@@ -1,4 +1,4 @@
-// Timers that are cheap to postpone, because every heartbeat postpones one.
+// Timers that are cheap to postpone, because every heartbeat postpones a session timeout.
 import type { Clock, Timer } from '@streambus/base'
 
 interface Entry {
@@ -56,8 +56,8 @@ export class Timers {
   #onFire(key: string): void {
     const entry = this.#entries.get(key)
     if (entry === undefined) return
-    const leftMs = entry.dueMs - this.#clock.monotonicMs()
-    if (leftMs > 0) return this.#reschedule(key, entry, leftMs)
+    const remainingMs = entry.dueMs - this.#clock.monotonicMs()
+    if (remainingMs > 0) return this.#reschedule(key, entry, remainingMs)
     this.#entries.delete(key)
     entry.run()
   }

@@ -1,4 +1,4 @@
-// Aborts the transaction that an administrator has seen, and never a later one of the same producer.
+// Aborts the transaction that an administrator selected, and never a later transaction of the same producer.
 import { type Clock, DiskError } from '@streambus/base'
 import { AppendError } from '@streambus/storage-log'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -16,10 +16,10 @@ export function abortHandlers(
   return {
     // On the coordinator: fences the producer, as InitProducerId does.
     async abortTransaction(transactionalId, { producerId, producerEpoch }) {
-      const found = await coordinator.describe(transactionalId)
-      const isSame = found?.producerId === producerId && found.producerEpoch === producerEpoch
-      if (!isSame || found.state !== 'Ongoing') return false
-      await coordinator.init(transactionalId, { timeoutMs: found.timeoutMs, current: null })
+      const transaction = await coordinator.describe(transactionalId)
+      const isSameProducer = transaction?.producerId === producerId && transaction.producerEpoch === producerEpoch
+      if (!isSameProducer || transaction.state !== 'Ongoing') return false
+      await coordinator.init(transactionalId, { timeoutMs: transaction.timeoutMs, current: null })
       return true
     },
     // On the partition's leader: writes the abort marker that no coordinator will write.
@@ -27,14 +27,19 @@ export function abortHandlers(
       const leader = partitions.leader(topic, partition)
       if (typeof leader === 'string') throw new CoordinatorError(leader, 'the leader of its partition is changing')
       if (leader.replica.log.transactionOf(producerId).firstOffset !== firstOffset) return false
-      const found = transactions
+      const transaction = transactions
         .hanging()
         .find(each => each.topic === topic && each.partition === partition && each.producerId === producerId)
-      if (found === undefined)
+      if (transaction === undefined)
         throw new CoordinatorError('INVALID_TXN_STATE', 'the transaction is open, but not known to be hanging')
       // The epoch is −1 in a partition that has had no marker of this producer.
-      const coordinatorEpoch = Math.max(0, found.coordinatorEpoch)
-      const marker = { producerId, producerEpoch: found.producerEpoch, coordinatorEpoch, timestamp: clock.wallMs() }
+      const coordinatorEpoch = Math.max(0, transaction.coordinatorEpoch)
+      const marker = {
+        producerId,
+        producerEpoch: transaction.producerEpoch,
+        coordinatorEpoch,
+        timestamp: clock.wallMs()
+      }
       try {
         await markers.end({ topic, index: partition }, { ...marker, endsEpoch: false, isCommit: false })
       } catch (error) {

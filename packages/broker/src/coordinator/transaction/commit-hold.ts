@@ -1,9 +1,9 @@
 // Delays commit markers while a backup reads end offsets, so that no transaction is committed in only some partitions.
 import type { Clock, Timer } from '@streambus/base'
 
-/** A backup that has died delays commits for no longer than this. */
+/** The longest time for which a backup can delay commit markers, even if the backup crashes. */
 export const HOLD_MS_MAX = 10_000
-/** Markers that take longer wait for an offline partition; other transactions must not wait with them. */
+/** The wait for in-flight markers is limited, so that an offline partition does not block other transactions. */
 export const DRAIN_MS_MAX = 2_000
 
 /** A hold is a period in which new commit markers are delayed. At most one hold of each kind exists at a time. */
@@ -23,7 +23,7 @@ interface Hold {
   readonly id: string
   readonly kind: HoldKind
   readonly expiry: Timer
-  /** The commits from this number on were decided during the hold. */
+  /** The sequence number of the first commit that was decided during the hold. */
   readonly firstDelayed: number
   /** How many earlier commits lack markers, including those that another hold delays. */
   undrainedCount: number
@@ -32,7 +32,7 @@ interface Hold {
   ended?: PromiseWithResolvers<void>
 }
 
-interface Delayed {
+interface DelayedCommit {
   readonly number: number
   readonly start: () => void
   readonly released: PromiseWithResolvers<boolean>
@@ -43,8 +43,8 @@ export class CommitHold {
   readonly #clock: Pick<Clock, 'after'>
   /** The active holds, oldest first. */
   #holds: readonly Hold[] = []
-  #delayed: Delayed[] = []
-  #nextNumber = 0
+  #delayedCommits: DelayedCommit[] = []
+  #nextCommitNumber = 0
   #unfinishedCount = 0
 
   constructor(clock: Pick<Clock, 'after'>) {
@@ -53,32 +53,35 @@ export class CommitHold {
 
   /** Runs `write`, which writes all markers of one commit: in this turn, or when the current holds have ended. */
   run(transactionalId: string, write: () => Promise<void>): Promise<void> {
-    const number = this.#nextNumber++
+    const number = this.#nextCommitNumber++
     this.#unfinishedCount++
     if (this.#holds.length === 0) return this.#write(number, write)
     return new Promise(resolve => {
       const start = (): void => resolve(this.#write(number, write))
-      this.#delayed.push({ number, start, released: Promise.withResolvers(), transactionalId })
+      this.#delayedCommits.push({ number, start, released: Promise.withResolvers(), transactionalId })
     })
   }
 
   /** Resolves with true when the id's delayed markers start, or false on `close`. Null if none are delayed. */
   whenReleased(transactionalId: string): Promise<boolean> | null {
-    return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.released.promise ?? null
+    return this.#delayedCommits.findLast(each => each.transactionalId === transactionalId)?.released.promise ?? null
   }
 
-  /** `held`: every commit decided before the call has all its markers (but see HoldKind), and no later one has any. */
+  /**
+   * Starts a hold. `held` means that all markers of earlier commits are written (but see `allowsPendingMarkers`), and
+   * no marker of a later commit is.
+   */
   async begin(id: string, kind = OPERATOR_BACKUP): Promise<'held' | 'busy' | 'not-drained'> {
     if (this.#holds.some(hold => hold.kind === kind)) return 'busy'
     const { promise, resolve: drained } = Promise.withResolvers<boolean>()
     const expiry = this.#clock.after(kind.holdMsMax, () => this.release(id))
     const undrainedCount = this.#unfinishedCount
-    const firstDelayed = this.#nextNumber
+    const firstDelayed = this.#nextCommitNumber
     const hold: Hold = { id, kind, expiry, firstDelayed, undrainedCount, drained }
     this.#holds = [...this.#holds, hold]
     if (undrainedCount === 0) return 'held'
     const timeout = this.#clock.after(kind.drainMsMax, () => {
-      const haveAllBegun = this.#delayed.every(({ number }) => number >= firstDelayed)
+      const haveAllBegun = this.#delayedCommits.every(({ number }) => number >= firstDelayed)
       if (kind.allowsPendingMarkers !== true || !haveAllBegun) return void this.release(id)
       hold.ended = Promise.withResolvers()
       drained(true)
@@ -93,21 +96,21 @@ export class CommitHold {
     const hold = this.#holds.find(each => each.id === id)
     if (hold === undefined) return false
     this.#end(hold)
-    const firstDelayed = this.#holds[0]?.firstDelayed ?? this.#nextNumber
-    const due = this.#delayed.filter(({ number }) => number < firstDelayed)
-    this.#delayed = this.#delayed.slice(due.length)
-    for (const { start, released } of due) {
+    const firstDelayed = this.#holds[0]?.firstDelayed ?? this.#nextCommitNumber
+    const releasedCommits = this.#delayedCommits.filter(({ number }) => number < firstDelayed)
+    this.#delayedCommits = this.#delayedCommits.slice(releasedCommits.length)
+    for (const { start, released } of releasedCommits) {
       start()
       released.resolve(true)
     }
     return true
   }
 
-  /** The next coordinator writes the delayed markers. */
+  /** Drops the delayed markers, which the next coordinator writes. */
   close(): void {
     for (const hold of this.#holds) this.#end(hold)
-    for (const { released } of this.#delayed) released.resolve(false)
-    this.#delayed = []
+    for (const { released } of this.#delayedCommits) released.resolve(false)
+    this.#delayedCommits = []
   }
 
   #end(hold: Hold): void {

@@ -24,15 +24,15 @@ export function* hangingIn(
   partitions: Iterable<Pick<Replica, 'topic' | 'index' | 'log'>>,
   transactions: Iterable<Transaction>
 ): Generator<HangingTransaction, void> {
-  const expected = new Map<number, Partitions>()
+  const partitionsByProducer = new Map<number, Partitions>()
   for (const transaction of transactions) {
     if (transaction.state === 'Ongoing' || isEnding(transaction))
-      expected.set(transaction.producerId, transaction.partitions)
+      partitionsByProducer.set(transaction.producerId, transaction.partitions)
   }
   for (const { topic, index: partition, log } of partitions) {
-    for (const open of log.openTransactions()) {
-      const { producerId, epoch: producerEpoch, coordinatorEpoch, txnFirstOffset: firstOffset, lastTimestampMs } = open
-      if (expected.get(producerId)?.get(topic)?.has(partition) === true) continue
+    for (const entry of log.openTransactions()) {
+      const { producerId, epoch: producerEpoch, coordinatorEpoch, txnFirstOffset: firstOffset, lastTimestampMs } = entry
+      if (partitionsByProducer.get(producerId)?.get(topic)?.has(partition) === true) continue
       yield { topic, partition, producerId, producerEpoch, coordinatorEpoch, firstOffset, lastTimestampMs }
     }
   }
@@ -69,7 +69,7 @@ export class HangingSearch {
   readonly #options: HangingSearchOptions
   #lastSearchMs = Number.NEGATIVE_INFINITY
   /** The keys of the transactions that no coordinator knew in the last search. */
-  #unknown: ReadonlySet<string> = new Set()
+  #hangingKeys: ReadonlySet<string> = new Set()
 
   constructor(options: HangingSearchOptions) {
     this.#options = options
@@ -78,27 +78,28 @@ export class HangingSearch {
   /** Returns the result of the last search, and starts a new search if one is due. */
   find(): readonly HangingTransaction[] {
     const { clock, suspects, bug } = this.#options
-    const found = suspects()
-    if (found.length > 0 && clock.monotonicMs() - this.#lastSearchMs >= SEARCH_INTERVAL_MS) {
+    const candidates = suspects()
+    if (candidates.length > 0 && clock.monotonicMs() - this.#lastSearchMs >= SEARCH_INTERVAL_MS) {
       this.#lastSearchMs = clock.monotonicMs()
-      this.#search(found).catch(bug)
+      this.#search(candidates).catch(bug)
     }
     // This excludes transactions that were merely completing during the search.
-    return found.filter(each => this.#unknown.has(transactionKeyOf(each)))
+    return candidates.filter(each => this.#hangingKeys.has(transactionKeyOf(each)))
   }
 
-  async #search(found: readonly HangingTransaction[]): Promise<void> {
+  async #search(candidates: readonly HangingTransaction[]): Promise<void> {
     const { queryCoordinators, shardCount } = this.#options
     try {
-      const responses = await queryCoordinators([...new Set(found.map(({ producerId }) => producerId))])
+      const responses = await queryCoordinators([...new Set(candidates.map(({ producerId }) => producerId))])
       const shards = new Set(responses.flatMap(each => each.shards))
-      const known = new Set(responses.flatMap(({ places }) => places))
+      const knownKeys = new Set(responses.flatMap(({ places }) => places))
       // During a coordinator failover, no broker reports that shard's transactions.
-      const unknown = shards.size < shardCount() ? [] : found.filter(each => !known.has(partitionKeyOf(each)))
-      this.#unknown = new Set(unknown.map(transactionKeyOf))
+      const hangingTransactions =
+        shards.size < shardCount() ? [] : candidates.filter(each => !knownKeys.has(partitionKeyOf(each)))
+      this.#hangingKeys = new Set(hangingTransactions.map(transactionKeyOf))
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
-      this.#unknown = new Set()
+      this.#hangingKeys = new Set()
     }
   }
 }

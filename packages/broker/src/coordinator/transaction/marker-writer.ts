@@ -55,9 +55,11 @@ export class MarkerWriter {
     return this.#pendingCount
   }
 
-  /** The commit markers that are not replicated yet. Those of an ended epoch are the next coordinator's concern. */
+  /**
+   * The commit markers that are not replicated yet. The next coordinator writes those of an ended coordinator epoch.
+   */
   get pendingCommits(): PendingCommit[] {
-    return [...this.#pendingCommits].flatMap(([pending, isCurrent]) => (isCurrent() ? [pending] : []))
+    return [...this.#pendingCommits].flatMap(([commit, isCurrent]) => (isCurrent() ? [commit] : []))
   }
 
   /** Resolves when all markers are written, or the epoch has ended. Never rejects; after `close` it may not resolve. */
@@ -67,25 +69,26 @@ export class MarkerWriter {
     const isCommit = state === 'PrepareCommit'
     const producer = { producerId, producerEpoch, endsEpoch: version >= 2 }
     const marker = { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() }
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     const targets: MarkerPartition[] = []
     for (const [topic, indexes] of transaction.partitions) for (const index of indexes) targets.push({ topic, index })
     this.#pendingCount += targets.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
-    const pending = targets.map(target => ({ ...target, producerId }))
-    if (isCommit) for (const each of pending) this.#pendingCommits.set(each, isCurrent)
-    // A loaded decision may be on too few replicas. The next coordinator could lack it, and decide the opposite.
-    const isFinal = (): boolean => this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
-    while (!isFinal() && isCurrent()) await this.pause()
-    const mayWrite = isFinal()
+    const pendingMarkers = targets.map(target => ({ ...target, producerId }))
+    if (isCommit) for (const each of pendingMarkers) this.#pendingCommits.set(each, isCurrent)
+    // A loaded PrepareCommit or PrepareAbort may be uncommitted, and the next coordinator could then decide otherwise.
+    const isDecisionCommitted = (): boolean =>
+      this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
+    while (!isDecisionCommitted() && isCurrent()) await this.pause()
+    const mayWrite = isDecisionCommitted()
     await Promise.all(
-      pending.map(async each => {
+      pendingMarkers.map(async each => {
         if (mayWrite) await this.#writeTo({ topic: each.topic, index: each.index }, marker, isCurrent)
         this.#pendingCommits.delete(each)
       })
     )
     this.#pendingCount -= targets.length
-    probe.phaseEnded('markers', clock.monotonicMs() - beganMs)
+    probe.phaseEnded('markers', clock.monotonicMs() - startMs)
   }
 
   close(): void {
@@ -95,12 +98,12 @@ export class MarkerWriter {
   }
 
   async #writeTo(target: MarkerPartition, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
-    for (let own = marker; ; ) {
-      const result = await this.#attemptOnLeader(target, own)
+    for (let currentMarker = marker; ; ) {
+      const result = await this.#attemptOnLeader(target, currentMarker)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
         // This coordinator is current, so a client sent the higher epoch, or __transaction_state was recreated.
-        own = { ...marker, coordinatorEpoch: result }
+        currentMarker = { ...marker, coordinatorEpoch: result }
         continue
       }
       this.#options.probe.markerFailed()
@@ -134,12 +137,12 @@ export class MarkerWriter {
     } catch (error) {
       if (error instanceof CoordinatorError || error instanceof DiskError) return 'failed'
       if (!(error instanceof AppendError)) throw error
-      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(target, marker)
+      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#coordinatorEpochIn(target, marker)
       return error.errorName === 'KAFKA_STORAGE_ERROR' ? 'failed' : 'done'
     }
   }
 
-  #epochIn({ topic, index }: MarkerPartition, { producerId, coordinatorEpoch }: EndMarker): number {
+  #coordinatorEpochIn({ topic, index }: MarkerPartition, { producerId, coordinatorEpoch }: EndMarker): number {
     const leader = this.#options.partitions.leader(topic, index)
     return typeof leader === 'string' ? coordinatorEpoch : leader.replica.log.transactionOf(producerId).coordinatorEpoch
   }
@@ -155,11 +158,11 @@ export class MarkerWriter {
     if (typeof leader === 'string')
       throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
-    const appended = leader.appendMarker(marker)
+    const appendResult = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {
       const failed = (error: WaitFailure): void =>
         reject(new CoordinatorError(error, `the marker in ${topic}-${index} is not committed`))
-      leader.whenCommitted(appended, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
+      leader.whenCommitted(appendResult, COMMIT_TIMEOUT_MS, { committed: resolve, failed })
     })
   }
 

@@ -9,9 +9,9 @@ export interface ProducerIdBlock {
 /** The controller commits a whole block before any of its ids is used, and a restart skips the rest of the block. */
 export class ProducerIds {
   readonly #allocateBlock: () => Promise<ProducerIdBlock>
-  #next = 0
-  #end = 0
-  #pending: Promise<void> | null = null
+  #nextId = 0
+  #blockEnd = 0
+  #pendingRefill: Promise<void> | null = null
 
   constructor(allocateBlock: () => Promise<ProducerIdBlock>) {
     this.#allocateBlock = allocateBlock
@@ -19,21 +19,21 @@ export class ProducerIds {
 
   /** Rejects when the controller cannot commit a block. */
   async take(): Promise<number> {
-    while (this.#next >= this.#end) {
-      this.#pending ??= this.#refill()
-      await this.#pending
+    while (this.#nextId >= this.#blockEnd) {
+      this.#pendingRefill ??= this.#refill()
+      await this.#pendingRefill
     }
-    return this.#next++
+    return this.#nextId++
   }
 
   async #refill(): Promise<void> {
     try {
       const { first, count } = await this.#allocateBlock()
-      assert(first >= this.#end && count > 0, 'producer id blocks never overlap')
-      this.#next = first
-      this.#end = first + count
+      assert(first >= this.#blockEnd && count > 0, 'producer id blocks never overlap')
+      this.#nextId = first
+      this.#blockEnd = first + count
     } finally {
-      this.#pending = null
+      this.#pendingRefill = null
     }
   }
 }

@@ -64,7 +64,7 @@ export class TransactionCoordinator {
     { groupId, version }: { readonly groupId: string; readonly version: number }
   ): Promise<void> {
     await this.#options.groups.topic.ensure()
-    await this.addPartitions(transactionalId, producer, { partitions: this.#offsetsOf(groupId), version })
+    await this.addPartitions(transactionalId, producer, { partitions: this.#offsetsPartitionOf(groupId), version })
   }
 
   /** Rejects unless the partitions belong to the producer's ongoing transaction. */
@@ -73,17 +73,17 @@ export class TransactionCoordinator {
   }
 
   async verifyOffsets(transactionalId: string, producer: ProducerIdAndEpoch, groupId: string): Promise<void> {
-    await this.verify(transactionalId, producer, this.#offsetsOf(groupId))
+    await this.verify(transactionalId, producer, this.#offsetsPartitionOf(groupId))
   }
 
   /** Handles EndTxn. Resolves when PrepareCommit or PrepareAbort is committed; the markers follow. */
   async end(transactionalId: string, producer: ProducerIdAndEpoch, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     await this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
       shard.end(transactionalId, producer, isCommit, nowMs)
     )
-    probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
+    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
   }
 
   /** Handles EndTxn with an epoch bump (KIP-890). Resolves with the producer's next id and epoch. */
@@ -93,14 +93,14 @@ export class TransactionCoordinator {
     isCommit: boolean
   ): Promise<ProducerIdAndEpoch> {
     const { clock, probe } = this.#options
-    const beganMs = clock.monotonicMs()
-    const next = await this.#withProducerId(newProducerId =>
+    const startMs = clock.monotonicMs()
+    const nextProducer = await this.#withProducerId(newProducerId =>
       this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
         shard.endWithEpoch(transactionalId, producer, { isCommit, newProducerId, nowMs })
       )
     )
-    probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
-    return next
+    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
+    return nextProducer
   }
 
   /** Resolves with null for an unknown transactional id. */
@@ -112,11 +112,11 @@ export class TransactionCoordinator {
   async list(): Promise<readonly Transaction[]> {
     const { responses, isLoading } = await this.#runtime.executeAll(shard => respond([...shard.transactions()]))
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    const all = responses.flat()
-    const commits = all.filter(({ state }) => state === 'PrepareCommit')
+    const transactions = responses.flat()
+    const commits = transactions.filter(({ state }) => state === 'PrepareCommit')
     for (const commit of commits) this.#runtime.shardOf(commit.transactionalId)?.decided(commit)
     await Promise.all(commits.map(({ transactionalId }) => this.#awaitCommitHold(transactionalId)))
-    return all
+    return transactions
   }
 
   /**
@@ -127,14 +127,14 @@ export class TransactionCoordinator {
     transactionalId: string,
     run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
   ): Promise<Exclude<T, 'ending'>> {
-    let seen: Transaction | undefined
+    let transaction: Transaction | undefined
     try {
       const response = await this.#execute(transactionalId, (shard, nowMs) => {
-        seen = shard.find(transactionalId)
+        transaction = shard.find(transactionalId)
         return run(shard, nowMs)
       })
-      // If the decision's own request timed out, its markers have not begun, and a hold would not wait for them.
-      if (seen !== undefined) this.#runtime.shardOf(transactionalId)?.decided(seen)
+      // If the original EndTxn timed out, its markers have not started, and a backup would not wait for them.
+      if (transaction !== undefined) this.#runtime.shardOf(transactionalId)?.decided(transaction)
       return response
     } finally {
       await this.#awaitCommitHold(transactionalId)
@@ -143,12 +143,12 @@ export class TransactionCoordinator {
 
   /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
   async #awaitCommitHold(transactionalId: string): Promise<void> {
-    const released = this.#options.hold.whenReleased(transactionalId)
-    if (released === null) return
+    const holdReleased = this.#options.hold.whenReleased(transactionalId)
+    if (holdReleased === null) return
     const shard = this.#runtime.shardOf(transactionalId)
-    // A held commit cannot complete, so only the unloading ends it.
-    const unloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
-    if (shard === null || !(await Promise.race([released, unloaded])))
+    // A commit with delayed markers cannot complete, so this callback runs only if the shard is unloaded.
+    const shardUnloaded = new Promise<boolean>(resolve => shard?.whenEnded(transactionalId, () => resolve(false)))
+    if (shard === null || !(await Promise.race([holdReleased, shardUnloaded])))
       throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 
@@ -159,7 +159,7 @@ export class TransactionCoordinator {
     return (await run(await this.#options.producerIds.take())) as T
   }
 
-  #offsetsOf(groupId: string): Partitions {
+  #offsetsPartitionOf(groupId: string): Partitions {
     const index = this.#options.groups.runtime.partitionOf(groupId)
     if (index >= 0) return new Map([[OFFSETS_TOPIC, new Set([index])]])
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
@@ -175,8 +175,8 @@ export class TransactionCoordinator {
     for (;;) {
       const response: T = await this.#runtime.execute(transactionalId, run)
       if (response !== ('ending' satisfies RetryReason)) return response as Exclude<T, 'ending'>
-      const leftMs = untilMs - clock.monotonicMs()
-      if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
+      const remainingMs = untilMs - clock.monotonicMs()
+      if (remainingMs <= 0 || !(await this.#hasEnded(transactionalId, remainingMs))) {
         throw new CoordinatorError(
           'CONCURRENT_TRANSACTIONS',
           `the previous transaction of ${transactionalId} is still completing`

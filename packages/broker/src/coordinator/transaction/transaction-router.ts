@@ -14,17 +14,17 @@ type Method = (transactionalId: string, ...args: unknown[]) => Promise<void>
 /** `coordinatorOf` returns the id of a remote coordinator, or null if the coordinator is local or unavailable. */
 export function transactionRouter(
   coordinator: TransactionCoordinator,
-  others: OtherBrokers,
+  otherBrokers: OtherBrokers,
   coordinatorOf: (transactionalId: string) => number | null
 ): TransactionRouter {
   const methods = METHOD_NAMES.map(name => {
-    const local = coordinator[name].bind(coordinator) as Method
-    const routed: Method = async (transactionalId, ...args) => {
+    const localMethod = coordinator[name].bind(coordinator) as Method
+    const routedMethod: Method = async (transactionalId, ...args) => {
       const brokerId = coordinatorOf(transactionalId)
-      if (brokerId === null) return local(transactionalId, ...args)
-      await others.call(brokerId, name, [transactionalId, ...args])
+      if (brokerId === null) return localMethod(transactionalId, ...args)
+      await otherBrokers.call(brokerId, name, [transactionalId, ...args])
     }
-    return [name, routed] as const
+    return [name, routedMethod] as const
   })
   return Object.fromEntries(methods) as unknown as TransactionRouter
 }

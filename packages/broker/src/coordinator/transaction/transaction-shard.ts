@@ -24,7 +24,7 @@ const RETRY_MS = 500
 /** These limits make the tombstones of expired transactional ids fit in one batch. */
 const EXPIRED_MAX = 1_000
 const EXPIRED_CHARACTERS_MAX = 100_000
-const EXPIRY = 'expiry'
+const EXPIRY_TIMER_KEY = 'expiry'
 
 export interface TransactionSettings {
   readonly timeoutMaxMs: number
@@ -75,10 +75,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   readonly #options: TransactionShardOptions
   readonly #transactions = new Map<string, Transaction>()
   /** The abort reasons of the transactions in PrepareAbort, by transactional id. */
-  readonly #reasons = new Map<string, AbortReason>()
-  readonly #whenEnded = new Map<string, (() => void)[]>()
+  readonly #abortReasons = new Map<string, AbortReason>()
+  readonly #completionCallbacks = new Map<string, (() => void)[]>()
   /** The decisions that `onDecided` was called for. */
-  readonly #reported = new WeakSet<Transaction>()
+  readonly #reportedDecisions = new WeakSet<Transaction>()
   #isLoaded = false
 
   constructor(options: TransactionShardOptions) {
@@ -105,11 +105,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       if (transaction.state === 'Ongoing') this.#onStateChange(transaction.transactionalId, transaction)
       else this.decided(transaction)
     }
-    this.#options.timers.setSweep(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
+    this.#options.timers.setSweep(EXPIRY_TIMER_KEY, this.#options.settings().expiryCheckMs, laterMs =>
+      this.#expire(laterMs)
+    )
   }
 
   unloaded(): void {
-    for (const transactionalId of this.#whenEnded.keys()) this.#ended(transactionalId)
+    for (const transactionalId of this.#completionCallbacks.keys()) this.#notifyCompletion(transactionalId)
     this.#transactions.clear()
   }
 
@@ -117,7 +119,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   whenEnded(transactionalId: string, done: () => void): void {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return done()
-    this.#whenEnded.set(transactionalId, [...(this.#whenEnded.get(transactionalId) ?? []), done])
+    this.#completionCallbacks.set(transactionalId, [...(this.#completionCallbacks.get(transactionalId) ?? []), done])
   }
 
   /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
@@ -129,11 +131,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       throw new CoordinatorError('INVALID_TRANSACTION_TIMEOUT', message)
     }
     const present = this.#transactions.get(transactionalId)
-    const fresh = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
+    const emptyTxn = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
     if (present === undefined) {
       if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
-      return write({ ...fresh, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
+      return write({ ...emptyTxn, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
     }
     const { producerId, producerEpoch, previousProducerId, resumedEpoch } = present
     const isRetry =
@@ -144,36 +146,39 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (isEnding(present)) return respond('ending')
     if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
     if (present.state === 'Ongoing') {
-      const resumed = { resumedEpoch: current?.producerEpoch ?? -1 }
-      return this.#abort({ ...present, ...resumed }, { nowMs, reason: 'fenced', response: 'ending' })
+      const epochFields = { resumedEpoch: current?.producerEpoch ?? -1 }
+      return this.#abort({ ...present, ...epochFields }, { nowMs, reason: 'fenced', response: 'ending' })
     }
     if (isRetry) return respond({ producerId, producerEpoch })
-    const resumed = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
+    const retryFields = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
     if (!isExhausted(producerEpoch)) {
-      const next = { producerId, producerEpoch: producerEpoch + 1 }
-      return write({ ...fresh, ...next, previousProducerId, ...resumed }, next)
+      const bumpedProducer = { producerId, producerEpoch: producerEpoch + 1 }
+      return write({ ...emptyTxn, ...bumpedProducer, previousProducerId, ...retryFields }, bumpedProducer)
     }
     if (newProducerId === null) return respond('needs-id')
-    const next = { producerId: newProducerId, producerEpoch: 0 }
-    return write({ ...fresh, ...next, previousProducerId: producerId, ...resumed }, next)
+    const newProducer = { producerId: newProducerId, producerEpoch: 0 }
+    return write({ ...emptyTxn, ...newProducer, previousProducerId: producerId, ...retryFields }, newProducer)
   }
 
   /** Adds partitions to the transaction, and starts it if none is ongoing. */
   add(transactionalId: string, producer: ProducerIdAndEpoch, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
-    const present = this.#existing(transactionalId, producer)
+    const present = this.#requireTransaction(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
     if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
     const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
-    const all = union(before.partitions, partitions)
-    const result = write<'added'>({ ...before, state: 'Ongoing', partitions: all, updatedMs: nowMs, version }, 'added')
+    const allPartitions = union(before.partitions, partitions)
+    const result = write<'added'>(
+      { ...before, state: 'Ongoing', partitions: allPartitions, updatedMs: nowMs, version },
+      'added'
+    )
     return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
   }
 
-  /** Checks that the partitions are in the ongoing transaction. A write to any other would create a hanging one. */
+  /** Checks that the partitions are in the ongoing transaction. Other writes would create a hanging transaction. */
   verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): ShardResult<void> {
-    const present = this.#existing(transactionalId, producer)
+    const present = this.#requireTransaction(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
     const message = `these partitions were not added to the transaction of ${transactionalId}`
@@ -187,7 +192,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     isCommit: boolean,
     nowMs: number
   ): ShardResult<'ended' | RetryReason> {
-    const present = this.#existing(transactionalId, producer)
+    const present = this.#requireTransaction(transactionalId, producer)
     const { state } = present
     if (state === 'Ongoing') {
       if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', response: 'ended' })
@@ -209,26 +214,26 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     request: EndRequest
   ): ShardResult<ProducerIdAndEpoch | RetryReason> {
     const { isCommit, newProducerId, nowMs } = request
-    const known = this.#transactions.get(transactionalId)
-    if (known !== undefined && isEndTxnRetry(known, producer)) {
-      const wasCommit = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
-      if (wasCommit === isCommit) return respond(nextProducerOf(known))
+    const storedTxn = this.#transactions.get(transactionalId)
+    if (storedTxn !== undefined && isEndTxnRetry(storedTxn, producer)) {
+      const wasCommit = storedTxn.state === 'PrepareCommit' || storedTxn.state === 'CompleteCommit'
+      if (wasCommit === isCommit) return respond(nextProducerOf(storedTxn))
       const message = `the transaction of ${transactionalId} has already ended with the opposite result`
       throw new CoordinatorError('INVALID_TXN_STATE', message)
     }
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
-    const present = this.#existing(transactionalId, producer)
+    const present = this.#requireTransaction(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
     if (!isOngoing && isCommit)
       throw new CoordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
-    const isLast = isExhausted(present.producerEpoch)
-    if (isLast && newProducerId === null) return respond('needs-id')
-    if (!isCommit) this.#reasons.set(transactionalId, 'client')
+    const isEpochExhausted = isExhausted(present.producerEpoch)
+    if (isEpochExhausted && newProducerId === null) return respond('needs-id')
+    if (!isCommit) this.#abortReasons.set(transactionalId, 'client')
     const transaction: Transaction = {
       ...present,
       ...(isOngoing ? {} : { partitions: NO_PARTITIONS, startedMs: nowMs }),
       producerEpoch: present.producerEpoch + 1,
-      nextProducerId: isLast ? (newProducerId ?? -1) : -1,
+      nextProducerId: isEpochExhausted ? (newProducerId ?? -1) : -1,
       state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
       updatedMs: nowMs,
       version: 2
@@ -239,8 +244,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   /** Called with a committed state. Starts the markers, once, if it is the current PrepareCommit or PrepareAbort. */
   decided(transaction: Transaction): void {
     const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
-    if (!isCurrent || !isEnding(transaction) || this.#reported.has(transaction)) return
-    this.#reported.add(transaction)
+    if (!isCurrent || !isEnding(transaction) || this.#reportedDecisions.has(transaction)) return
+    this.#reportedDecisions.add(transaction)
     this.#options.onDecided(transaction)
   }
 
@@ -254,8 +259,8 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const durationMs = Math.max(0, nowMs - present.startedMs)
     const committed = (): void => {
       if (isCommit) probe.committed(durationMs)
-      else probe.aborted(durationMs, this.#reasons.get(transactionalId) ?? 'coordinator')
-      this.#reasons.delete(transactionalId)
+      else probe.aborted(durationMs, this.#abortReasons.get(transactionalId) ?? 'coordinator')
+      this.#abortReasons.delete(transactionalId)
     }
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'
     const previousProducerId = present.nextProducerId < 0 ? present.previousProducerId : present.producerId
@@ -277,12 +282,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
   #abort<T>(present: Transaction, abort: { nowMs: number; reason: AbortReason; response: T }): ShardResult<T> {
     const { nowMs: updatedMs, reason, response } = abort
-    this.#reasons.set(present.transactionalId, reason)
+    this.#abortReasons.set(present.transactionalId, reason)
     // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
     // by 1, so that the producer's own abort succeeds as a retry and it can continue.
-    const step = present.version >= 2 && reason === 'fenced' ? 2 : 1
+    const epochIncrement = present.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
-      reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + step, LAST_EPOCH)
+      reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + epochIncrement, LAST_EPOCH)
     return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, response)
   }
 
@@ -298,14 +303,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
 
   #onStateChange(transactionalId: string, transaction: Transaction | null): void {
     const { timers } = this.#options
-    const timer = `timeout ${transactionalId}`
+    const timerKey = `timeout ${transactionalId}`
     if (transaction?.state === 'Ongoing') {
-      if (timers.has(timer)) return
+      if (timers.has(timerKey)) return
       const deadline = { sinceMs: transaction.startedMs, afterMs: transaction.timeoutMs }
-      return timers.setDeadline(timer, deadline, nowMs => this.#timeOut(transactionalId, nowMs))
+      return timers.setDeadline(timerKey, deadline, nowMs => this.#timeOut(transactionalId, nowMs))
     }
-    timers.cancel(timer)
-    if (transaction === null || !isEnding(transaction)) this.#ended(transactionalId)
+    timers.cancel(timerKey)
+    if (transaction === null || !isEnding(transaction)) this.#notifyCompletion(transactionalId)
   }
 
   #timeOut(transactionalId: string, nowMs: number): ShardResult<void> {
@@ -314,11 +319,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#abort(present, { nowMs, reason: 'timeout', response: undefined })
   }
 
-  #ended(transactionalId: string): void {
-    const waiting = this.#whenEnded.get(transactionalId)
-    if (waiting === undefined) return
-    this.#whenEnded.delete(transactionalId)
-    for (const done of waiting) done()
+  #notifyCompletion(transactionalId: string): void {
+    const callbacks = this.#completionCallbacks.get(transactionalId)
+    if (callbacks === undefined) return
+    this.#completionCallbacks.delete(transactionalId)
+    for (const done of callbacks) done()
   }
 
   #expire(nowMs: number): ShardResult<void> {
@@ -334,7 +339,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       records.push({ transactionalId: transaction.transactionalId, transaction: null })
       characters += transaction.transactionalId.length
     }
-    timers.setSweep(EXPIRY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
+    timers.setSweep(EXPIRY_TIMER_KEY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expire(laterMs))
     return { records, response: undefined }
   }
 
@@ -346,7 +351,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return successor.producerId === producerId && successor.producerEpoch === producerEpoch
   }
 
-  #existing(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
+  #requireTransaction(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined) {
       const message = `transactional id ${transactionalId} is unknown to this coordinator`

@@ -99,18 +99,19 @@ export function isEnding({ state }: Pick<Transaction, 'state'>): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort'
 }
 
-export function hasAll(partitions: Partitions, requested: Partitions): boolean {
-  for (const [topic, indexes] of requested) {
-    const present = partitions.get(topic)
-    for (const index of indexes) if (present?.has(index) !== true) return false
+export function hasAll(partitions: Partitions, requestedPartitions: Partitions): boolean {
+  for (const [topic, indexes] of requestedPartitions) {
+    const existingIndexes = partitions.get(topic)
+    for (const index of indexes) if (existingIndexes?.has(index) !== true) return false
   }
   return true
 }
 
-export function union(partitions: Partitions, added: Partitions): Partitions {
-  const all = new Map(partitions)
-  for (const [topic, indexes] of added) all.set(topic, new Set([...(all.get(topic) ?? []), ...indexes]))
-  return all
+export function union(partitions: Partitions, newPartitions: Partitions): Partitions {
+  const mergedPartitions = new Map(partitions)
+  for (const [topic, indexes] of newPartitions)
+    mergedPartitions.set(topic, new Set([...(mergedPartitions.get(topic) ?? []), ...indexes]))
+  return mergedPartitions
 }
 
 function valueOf(transaction: Transaction): TransactionValue {

@@ -6,18 +6,18 @@ import { poolsOf } from './pools.ts'
 export const UNASSIGNED = -1
 
 /** A range of slots. A slot is a partition's index among all subscribed partitions. */
-interface Slots {
+interface SlotRange {
   readonly first: number
   /** The exclusive end of the range. */
   readonly end: number
 }
 
-export interface SlotPool extends Slots {
+export interface SlotPool extends SlotRange {
   /** The indexes of the members that subscribe to these slots, ascending. */
   readonly subscribers: readonly number[]
 }
 
-interface SlotTopic extends Slots {
+interface SlotTopic extends SlotRange {
   readonly topicId: string
 }
 
@@ -54,7 +54,7 @@ export class AssignmentBuilder {
     this.slots = end
     this.#owners = new Int32Array(end).fill(UNASSIGNED)
     this.loads = new Int32Array(specs.length)
-    this.#keepOwned(specs)
+    this.#keepOwnedPartitions(specs)
   }
 
   load(member: number): number {
@@ -68,8 +68,8 @@ export class AssignmentBuilder {
 
   /** Assigns a slot to `member`, which may be UNASSIGNED. */
   assignSlot(slot: number, member: number): void {
-    const before = this.owner(slot)
-    if (before !== UNASSIGNED) this.loads[before] = this.load(before) - 1
+    const previousOwner = this.owner(slot)
+    if (previousOwner !== UNASSIGNED) this.loads[previousOwner] = this.load(previousOwner) - 1
     if (member !== UNASSIGNED) this.loads[member] = this.load(member) + 1
     this.#owners[slot] = member
   }
@@ -87,7 +87,7 @@ export class AssignmentBuilder {
     return new Map(this.memberIds.map((id, member) => [id, assignments[member] as MemberAssignment]))
   }
 
-  #keepOwned(specs: readonly MemberSpec[]): void {
+  #keepOwnedPartitions(specs: readonly MemberSpec[]): void {
     const topics = new Map(this.topics.map(topic => [topic.topicId, topic]))
     for (const [member, { owned, subscribedTopicIds }] of specs.entries()) {
       for (const [topicId, partitions] of owned) {

@@ -13,9 +13,9 @@ const STEPS_MAX = 5_000_000
  */
 export function shiftAlongChains(builder: AssignmentBuilder): void {
   const search = new ChainSearch(builder)
-  const least = builder.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
+  const minLoad = builder.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
   let level = builder.loads.reduce((a, b) => Math.max(a, b), 0)
-  while (level - least >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
+  while (level - minLoad >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
 }
 
 interface Link {
@@ -29,33 +29,33 @@ class ChainSearch {
   steps = 0
   readonly #builder: AssignmentBuilder
   /** Each member's slots, by pool. */
-  readonly #owned: Map<number, number[]>[]
+  readonly #ownedSlots: Map<number, number[]>[]
   /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
-  readonly #doneMembers = new Set<number>()
-  readonly #donePools = new Set<number>()
+  readonly #exhaustedMembers = new Set<number>()
+  readonly #exhaustedPools = new Set<number>()
 
   constructor(builder: AssignmentBuilder) {
     this.#builder = builder
-    this.#owned = builder.memberIds.map(() => new Map())
+    this.#ownedSlots = builder.memberIds.map(() => new Map())
     for (const [pool, { first, end }] of builder.pools.entries()) {
-      for (let slot = first; slot < end; slot++) this.#addOwned(builder.owner(slot), pool, slot)
+      for (let slot = first; slot < end; slot++) this.#addOwnedSlot(builder.owner(slot), pool, slot)
     }
   }
 
   /** Moves one slot away from a member that has `level` slots. Returns false if no chain allows it. */
   shiftOneFrom(level: number): boolean {
     const chain: Link[] = []
-    const members = new Set(this.#doneMembers)
-    const pools = new Set(this.#donePools)
+    const members = new Set(this.#exhaustedMembers)
+    const pools = new Set(this.#exhaustedPools)
     this.steps += members.size + pools.size + this.#builder.loads.length
     for (const [member, load] of this.#builder.loads.entries()) {
       if (load !== level || members.has(member)) continue
       members.add(member)
       chain.push({ from: -1, pool: -1, to: member })
     }
-    for (let at = 0; at < chain.length; at++) {
-      const from = (chain[at] as Link).to
-      for (const pool of this.#owned[from]?.keys() ?? []) {
+    for (let linkIndex = 0; linkIndex < chain.length; linkIndex++) {
+      const from = (chain[linkIndex] as Link).to
+      for (const pool of this.#ownedSlots[from]?.keys() ?? []) {
         this.steps++
         if (pools.has(pool)) continue
         pools.add(pool)
@@ -63,32 +63,32 @@ class ChainSearch {
           this.steps++
           if (members.has(to)) continue
           members.add(to)
-          chain.push({ from: at, pool, to })
+          chain.push({ from: linkIndex, pool, to })
           if (this.#builder.load(to) > level - 2) continue
           this.#shift(chain, chain.length - 1)
           return true
         }
       }
     }
-    for (const member of members) this.#doneMembers.add(member)
-    for (const pool of pools) this.#donePools.add(pool)
+    for (const member of members) this.#exhaustedMembers.add(member)
+    for (const pool of pools) this.#exhaustedPools.add(pool)
     return false
   }
 
   #shift(chain: readonly Link[], end: number): void {
     for (let link = chain[end] as Link; link.from >= 0; link = chain[link.from] as Link) {
       const source = (chain[link.from] as Link).to
-      const slots = this.#owned[source]?.get(link.pool) as number[]
+      const slots = this.#ownedSlots[source]?.get(link.pool) as number[]
       const slot = slots.pop() as number
-      if (slots.length === 0) this.#owned[source]?.delete(link.pool)
+      if (slots.length === 0) this.#ownedSlots[source]?.delete(link.pool)
       this.#builder.assignSlot(slot, link.to)
-      this.#addOwned(link.to, link.pool, slot)
+      this.#addOwnedSlot(link.to, link.pool, slot)
     }
   }
 
-  #addOwned(member: number, pool: number, slot: number): void {
-    const slots = this.#owned[member]?.get(pool)
-    if (slots === undefined) this.#owned[member]?.set(pool, [slot])
+  #addOwnedSlot(member: number, pool: number, slot: number): void {
+    const slots = this.#ownedSlots[member]?.get(pool)
+    if (slots === undefined) this.#ownedSlots[member]?.set(pool, [slot])
     else slots.push(slot)
   }
 }

@@ -20,27 +20,30 @@ interface Split {
  * size of the distinct sets, so a set that thousands of members share is processed once.
  */
 export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): Pool[] {
-  const membersOf = Map.groupBy(subscriptions.keys(), member => subscriptions[member] as ReadonlySet<string>)
+  const membersBySubscription = Map.groupBy(
+    subscriptions.keys(),
+    member => subscriptions[member] as ReadonlySet<string>
+  )
   const splits: Split[] = [{ parent: 0, members: [] }]
-  const splitOf = new Map<string, number>()
-  for (const [subscription, members] of membersOf) {
-    // Topics that were together so far stay together if this subscription has both.
-    const childOf = new Map<number, number>()
+  const splitByTopic = new Map<string, number>()
+  for (const [subscription, members] of membersBySubscription) {
+    // Two topics of a pool stay in the same pool if this subscription includes both.
+    const childByParent = new Map<number, number>()
     for (const topicId of subscription) {
-      const parent = splitOf.get(topicId) ?? 0
-      const child = childOf.get(parent) ?? splits.push({ parent, members }) - 1
-      childOf.set(parent, child)
-      splitOf.set(topicId, child)
+      const parent = splitByTopic.get(topicId) ?? 0
+      const child = childByParent.get(parent) ?? splits.push({ parent, members }) - 1
+      childByParent.set(parent, child)
+      splitByTopic.set(topicId, child)
     }
   }
-  const pools = Map.groupBy([...splitOf.keys()].sort(byId), topicId => splitOf.get(topicId) as number)
+  const pools = Map.groupBy([...splitByTopic.keys()].sort(byId), topicId => splitByTopic.get(topicId) as number)
   return [...pools].map(([split, topicIds]) => ({ topicIds, subscribers: subscribersOf(splits, split) }))
 }
 
-function subscribersOf(splits: readonly Split[], last: number): number[] {
+function subscribersOf(splits: readonly Split[], lastSplit: number): number[] {
   const subscribers: number[] = []
-  for (let at = last; at !== 0; at = (splits[at] as Split).parent) {
-    for (const member of (splits[at] as Split).members) subscribers.push(member)
+  for (let splitIndex = lastSplit; splitIndex !== 0; splitIndex = (splits[splitIndex] as Split).parent) {
+    for (const member of (splits[splitIndex] as Split).members) subscribers.push(member)
   }
   return subscribers.sort((a, b) => a - b)
 }

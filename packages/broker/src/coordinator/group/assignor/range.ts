@@ -42,9 +42,12 @@ function staticMembersFirst(a: RangeMember, b: RangeMember): number {
 
 /** Splits the partitions into at most `members` non-empty ranges. */
 function rangesOf(partitions: number, members: number): number[][] {
-  const larger = partitions % members
-  let next = 0
+  const largerRangeCount = partitions % members
+  let nextPartition = 0
   return Array.from({ length: Math.min(partitions, members) }, (_, i) => {
-    return Array.from({ length: Math.floor(partitions / members) + (i < larger ? 1 : 0) }, () => next++)
+    return Array.from(
+      { length: Math.floor(partitions / members) + (i < largerRangeCount ? 1 : 0) },
+      () => nextPartition++
+    )
   })
 }

@@ -14,8 +14,8 @@ export const uniformAssignor: PartitionAssignor = { name: 'uniform', assign }
 function assign(spec: AssignmentSpec): ReadonlyMap<string, MemberAssignment> {
   const builder = new AssignmentBuilder(spec)
   const [pool] = builder.pools
-  const isEqual = builder.pools.length === 1 && pool?.subscribers.length === builder.memberIds.length
-  if (isEqual) assignHomogeneous(builder)
+  const isHomogeneous = builder.pools.length === 1 && pool?.subscribers.length === builder.memberIds.length
+  if (isHomogeneous) assignHomogeneous(builder)
   else assignHeterogeneous(builder)
   return builder.toAssignments()
 }
@@ -32,14 +32,14 @@ function assignHomogeneous(builder: AssignmentBuilder): void {
 
 /** Computes each member's partition count. The remainder goes first to members above the minimum, to avoid moves. */
 function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
-  const smaller = Math.floor(slots / loads.length)
-  let larger = slots % loads.length
-  const quotas = new Int32Array(loads.length).fill(smaller)
+  const minQuota = Math.floor(slots / loads.length)
+  let remainder = slots % loads.length
+  const quotas = new Int32Array(loads.length).fill(minQuota)
   for (const isAboveMinimum of [true, false]) {
-    for (let member = 0; member < loads.length && larger > 0; member++) {
-      if ((loads[member] as number) > smaller !== isAboveMinimum) continue
-      quotas[member] = smaller + 1
-      larger--
+    for (let member = 0; member < loads.length && remainder > 0; member++) {
+      if ((loads[member] as number) > minQuota !== isAboveMinimum) continue
+      quotas[member] = minQuota + 1
+      remainder--
     }
   }
   return quotas
@@ -48,7 +48,7 @@ function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
 /** Unassigns a member's partitions above its quota, starting with the topics of which it has the most. */
 function unassignAboveQuota(builder: AssignmentBuilder, quotas: Int32Array): void {
   /** Each member's slots, with their rank among that member's slots of the same topic. */
-  const owned = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
+  const ownedSlots = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
   for (const { first, end } of builder.topics) {
     const ranks = new Map<number, number>()
     for (let slot = first; slot < end; slot++) {
@@ -56,10 +56,10 @@ function unassignAboveQuota(builder: AssignmentBuilder, quotas: Int32Array): voi
       if (member === UNASSIGNED || builder.load(member) <= (quotas[member] as number)) continue
       const rank = ranks.get(member) ?? 0
       ranks.set(member, rank + 1)
-      owned[member]?.push({ slot, rank })
+      ownedSlots[member]?.push({ slot, rank })
     }
   }
-  for (const [member, slots] of owned.entries()) {
+  for (const [member, slots] of ownedSlots.entries()) {
     slots.sort((a, b) => a.rank - b.rank || a.slot - b.slot)
     for (const { slot } of slots.slice(quotas[member])) builder.assignSlot(slot, UNASSIGNED)
   }
@@ -67,19 +67,19 @@ function unassignAboveQuota(builder: AssignmentBuilder, quotas: Int32Array): voi
 
 function assignRoundRobin(builder: AssignmentBuilder, quotas: Int32Array): void {
   const isBelowQuota = (member: number) => builder.load(member) < (quotas[member] as number)
-  let open = builder.memberIds.map((_, member) => member).filter(isBelowQuota)
-  let next = 0
+  let membersBelowQuota = builder.memberIds.map((_, member) => member).filter(isBelowQuota)
+  let nextIndex = 0
   for (let slot = 0; slot < builder.slots; slot++) {
     if (builder.owner(slot) !== UNASSIGNED) continue
-    if (next === open.length) {
-      open = open.filter(isBelowQuota)
-      next = 0
+    if (nextIndex === membersBelowQuota.length) {
+      membersBelowQuota = membersBelowQuota.filter(isBelowQuota)
+      nextIndex = 0
     }
-    builder.assignSlot(slot, open[next++] as number)
+    builder.assignSlot(slot, membersBelowQuota[nextIndex++] as number)
   }
 }
 
-/** Each pass leaves every pool balanced by itself; more than a few are needed only if subscriptions overlap oddly. */
+/** Each pass balances every pool separately. Only unusually overlapping subscriptions need more than a few passes. */
 const PASSES_MAX = 16
 
 /**
@@ -90,9 +90,9 @@ function assignHeterogeneous(builder: AssignmentBuilder): void {
   const pools = mostConstrainedFirst(builder)
   for (const pool of pools) assignUnowned(builder, pool)
   for (let pass = 0; pass < PASSES_MAX; pass++) {
-    let moved = false
-    for (const pool of pools) moved = balance(builder, pool) || moved
-    if (!moved) break
+    let hasMoved = false
+    for (const pool of pools) hasMoved = balancePool(builder, pool) || hasMoved
+    if (!hasMoved) break
   }
   shiftAlongChains(builder)
 }
@@ -113,43 +113,46 @@ function assignUnowned(builder: AssignmentBuilder, { first, end, subscribers }: 
 }
 
 /** Balances one pool. Returns true if a slot moved. */
-function balance(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): boolean {
-  const owned = new Map<number, number[]>()
+function balancePool(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): boolean {
+  const ownedSlots = new Map<number, number[]>()
   for (let slot = first; slot < end; slot++) {
-    const slots = owned.get(builder.owner(slot))
-    if (slots === undefined) owned.set(builder.owner(slot), [slot])
+    const slots = ownedSlots.get(builder.owner(slot))
+    if (slots === undefined) ownedSlots.set(builder.owner(slot), [slot])
     else slots.push(slot)
   }
   const targets = leastLoaded(builder, subscribers)
-  let moved = false
-  for (const source of mostLoaded(builder, owned)) {
+  let hasMoved = false
+  for (const source of mostLoaded(builder, ownedSlots)) {
     const target = targets.next().value as number
     if (builder.load(source) - builder.load(target) < 2) break
-    builder.assignSlot(owned.get(source)?.pop() as number, target)
-    moved = true
+    builder.assignSlot(ownedSlots.get(source)?.pop() as number, target)
+    hasMoved = true
   }
-  return moved
+  return hasMoved
 }
 
 /** Repeatedly yields the least loaded member. The caller must give it one slot before taking the next. */
 function* leastLoaded({ loads }: AssignmentBuilder, members: readonly number[]): Generator<number> {
-  const load = (at: number) => loads[order[at] as number] as number
+  const load = (index: number) => loads[order[index] as number] as number
   const order = members.toSorted((a, b) => (loads[a] as number) - (loads[b] as number) || a - b)
   for (let level = load(0), end = 0; ; level++) {
     while (end < order.length && load(end) <= level) end++
-    for (let at = 0; at < end; at++) yield order[at] as number
+    for (let index = 0; index < end; index++) yield order[index] as number
   }
 }
 
-/** Repeatedly yields the most loaded member with slots in `owned`. The caller must take one slot from it each time. */
-function* mostLoaded({ loads }: AssignmentBuilder, owned: ReadonlyMap<number, readonly number[]>): Generator<number> {
-  const load = (at: number) => loads[order[at] as number] as number
-  const order = [...owned.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)
+/** Repeatedly yields the most loaded member in `ownedSlots`. The caller must take one slot from each yielded member. */
+function* mostLoaded(
+  { loads }: AssignmentBuilder,
+  ownedSlots: ReadonlyMap<number, readonly number[]>
+): Generator<number> {
+  const load = (index: number) => loads[order[index] as number] as number
+  const order = [...ownedSlots.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)
   if (order.length === 0) return
   for (let level = load(0), end = 0; level > 0; level--) {
     while (end < order.length && load(end) >= level) end++
-    for (let at = 0; at < end; at++) {
-      if ((owned.get(order[at] as number)?.length ?? 0) > 0) yield order[at] as number
+    for (let index = 0; index < end; index++) {
+      if ((ownedSlots.get(order[index] as number)?.length ?? 0) > 0) yield order[index] as number
     }
   }
 }

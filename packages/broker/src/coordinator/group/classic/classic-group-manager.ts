@@ -115,10 +115,14 @@ export class ClassicGroupManager {
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(group: ClassicGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
+  leave(
+    group: ClassicGroup,
+    leavingMembers: readonly MemberIdentity[],
+    nowMs: number
+  ): GroupResult<readonly ErrorName[]> {
     let hasLeft = false
-    const response = leaving.map(identity => {
-      const { memberId, errorName } = this.#resolve(group, identity)
+    const response = leavingMembers.map(identity => {
+      const { memberId, errorName } = this.#resolveMember(group, identity)
       if (errorName !== 'NONE') return errorName
       hasLeft = true
       this.#report(group, 'left', memberId)
@@ -150,7 +154,10 @@ export class ClassicGroupManager {
   }
 
   /** Admin clients remove static members by instance id, without a member id. */
-  #resolve(group: ClassicGroup, { memberId, instanceId }: MemberIdentity): { memberId: string; errorName: ErrorName } {
+  #resolveMember(
+    group: ClassicGroup,
+    { memberId, instanceId }: MemberIdentity
+  ): { memberId: string; errorName: ErrorName } {
     if (memberId === '') {
       const staticId = instanceId === null ? undefined : group.staticMemberId(instanceId)
       return { memberId: staticId ?? '', errorName: staticId === undefined ? 'UNKNOWN_MEMBER_ID' : 'NONE' }
@@ -186,18 +193,18 @@ export class ClassicGroupManager {
     if (instanceId !== null) {
       const oldId = group.staticMemberId(instanceId)
       const member = oldId === undefined ? undefined : group.members.get(oldId)
-      if (member !== undefined) return this.#replaceStatic(group, member, { memberId, request, reply, nowMs })
+      if (member !== undefined) return this.#replaceStaticMember(group, member, { memberId, request, reply, nowMs })
     } else if (apiVersion >= KNOWN_MEMBER_ID_VERSION) {
       this.#rebalance.expectJoin(group, memberId, request.sessionTimeoutMs)
       reply(joinFailure('MEMBER_ID_REQUIRED', memberId))
       return nothing()
     }
-    return this.#add(group, { ...request, memberId }, reply, nowMs)
+    return this.#addMember(group, { ...request, memberId }, reply, nowMs)
   }
 
   #rejoin(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const { memberId, instanceId, protocols } = request
-    if (group.pendingMembers.has(memberId) && instanceId === null) return this.#add(group, request, reply, nowMs)
+    if (group.pendingMembers.has(memberId) && instanceId === null) return this.#addMember(group, request, reply, nowMs)
     let member: ClassicMember
     try {
       member = group.memberFor(memberId, instanceId)
@@ -214,11 +221,11 @@ export class ClassicGroupManager {
       reply(joinResponse(group, member))
       return nothing()
     }
-    this.#update(member, request, reply)
+    this.#updateMember(member, request, reply)
     return this.#rebalance.memberChanged(group, { reason: 'member_rejoined', nowMs })
   }
 
-  #add(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
+  #addMember(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const member = new ClassicMember(request)
     member.isNew = true
     member.joinReply = reply
@@ -231,7 +238,7 @@ export class ClassicGroupManager {
   }
 
   /** Replaces a restarted static member, which gets a new member id (KIP-345). */
-  #replaceStatic(
+  #replaceStaticMember(
     group: ClassicGroup,
     member: ClassicMember,
     { memberId, request, reply, nowMs }: { memberId: string; request: JoinRequest; reply: JoinReply; nowMs: number }
@@ -242,7 +249,7 @@ export class ClassicGroupManager {
     member.completeJoin(joinFailure('FENCED_INSTANCE_ID', member.memberId))
     member.completeSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
     group.replaceStatic(member, memberId)
-    this.#update(member, request, reply)
+    this.#updateMember(member, request, reply)
     this.#rebalance.touch(group, member)
     this.#report(group, 'joined', memberId)
     const cause = { reason: 'static_member_replaced', nowMs } as const
@@ -285,7 +292,7 @@ export class ClassicGroupManager {
     }
   }
 
-  #update(member: ClassicMember, request: JoinRequest, reply: JoinReply): void {
+  #updateMember(member: ClassicMember, request: JoinRequest, reply: JoinReply): void {
     member.completeJoin(joinFailure('UNKNOWN_MEMBER_ID'))
     member.joinReply = reply
     member.sessionTimeoutMs = request.sessionTimeoutMs

@@ -32,7 +32,7 @@ export class ClassicGroup implements Group {
   /** A member joined during the initial rebalance delay, which extends the delay. */
   hasNewMember = false
   isStored = false
-  readonly #memberIdOf = new Map<string, string>()
+  readonly #memberIdByInstanceId = new Map<string, string>()
   #state: ClassicState = 'Empty'
   #previousState: ClassicState = 'Empty'
   /** The subscribed topics. Null if they are unknown, in which case every topic counts as subscribed. */
@@ -99,7 +99,7 @@ export class ClassicGroup implements Group {
   }
 
   staticMemberId(instanceId: string): string | undefined {
-    return this.#memberIdOf.get(instanceId)
+    return this.#memberIdByInstanceId.get(instanceId)
   }
 
   isLeader(memberId: string): boolean {
@@ -110,7 +110,7 @@ export class ClassicGroup implements Group {
     if (this.members.size === 0) this.protocolType = protocolType
     this.members.set(member.memberId, member)
     this.pendingMembers.delete(member.memberId)
-    if (member.instanceId !== null) this.#memberIdOf.set(member.instanceId, member.memberId)
+    if (member.instanceId !== null) this.#memberIdByInstanceId.set(member.instanceId, member.memberId)
     this.leaderId ??= member.memberId
   }
 
@@ -120,7 +120,7 @@ export class ClassicGroup implements Group {
     this.members.delete(memberId)
     this.pendingMembers.delete(memberId)
     this.pendingSync.delete(memberId)
-    if (member !== undefined && member.instanceId !== null) this.#memberIdOf.delete(member.instanceId)
+    if (member !== undefined && member.instanceId !== null) this.#memberIdByInstanceId.delete(member.instanceId)
     if (this.leaderId === memberId) this.leaderId = this.members.keys().next().value ?? null
   }
 
@@ -131,11 +131,11 @@ export class ClassicGroup implements Group {
       instanceId !== null && this.members.get(memberId) === member,
       'only a static member of the group is replaced'
     )
-    const all = [...this.members.values()]
+    const orderedMembers = [...this.members.values()]
     this.members.clear()
     member.memberId = newMemberId
-    for (const each of all) this.members.set(each.memberId, each)
-    this.#memberIdOf.set(instanceId, newMemberId)
+    for (const each of orderedMembers) this.members.set(each.memberId, each)
+    this.#memberIdByInstanceId.set(instanceId, newMemberId)
     if (this.pendingSync.delete(memberId)) this.pendingSync.add(newMemberId)
     if (this.leaderId === memberId) this.leaderId = newMemberId
   }
@@ -156,9 +156,10 @@ export class ClassicGroup implements Group {
       const vote = protocols.find(({ name }) => counts.get(name) === this.members.size)?.name
       if (vote !== undefined) votes.set(vote, (votes.get(vote) ?? 0) + 1)
     }
-    let selected = ''
-    for (const [name, count] of votes) if (selected === '' || count > (votes.get(selected) ?? 0)) selected = name
-    return selected
+    let selectedProtocol = ''
+    for (const [name, count] of votes)
+      if (selectedProtocol === '' || count > (votes.get(selectedProtocol) ?? 0)) selectedProtocol = name
+    return selectedProtocol
   }
 
   /** Keeps the leader if it has rejoined, or else elects a member that has. Returns false if no member has rejoined. */
@@ -184,7 +185,7 @@ export class ClassicGroup implements Group {
   /** Throws UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID when another member has the instance id. */
   memberFor(memberId: string, instanceId: string | null): ClassicMember {
     if (instanceId !== null) {
-      const owner = this.#memberIdOf.get(instanceId)
+      const owner = this.#memberIdByInstanceId.get(instanceId)
       if (owner === undefined) throw unknownMember(this.groupId, memberId)
       if (owner !== memberId) {
         const message = `the instance id ${instanceId} belongs to a newer member than ${memberId}`
@@ -290,16 +291,17 @@ export class ClassicGroup implements Group {
     const group = new ClassicGroup(groupId, value.currentStateTimestamp)
     group.isStored = true
     group.generation = value.generation
-    for (const stored of value.members) {
-      const protocols = value.protocol === null ? [] : [{ name: value.protocol, metadata: stored.subscription }]
+    for (const storedMember of value.members) {
+      const protocols = value.protocol === null ? [] : [{ name: value.protocol, metadata: storedMember.subscription }]
       const member = new ClassicMember({
-        ...stored,
-        instanceId: stored.groupInstanceId,
-        sessionTimeoutMs: stored.sessionTimeout,
-        rebalanceTimeoutMs: stored.rebalanceTimeout === -1 ? stored.sessionTimeout : stored.rebalanceTimeout,
+        ...storedMember,
+        instanceId: storedMember.groupInstanceId,
+        sessionTimeoutMs: storedMember.sessionTimeout,
+        rebalanceTimeoutMs:
+          storedMember.rebalanceTimeout === -1 ? storedMember.sessionTimeout : storedMember.rebalanceTimeout,
         protocols
       })
-      member.assignment = stored.assignment
+      member.assignment = storedMember.assignment
       group.add(member, value.protocolType)
     }
     group.protocolType = value.protocolType === '' ? null : value.protocolType

@@ -13,7 +13,7 @@ export interface MemberProtocol {
 export type JoinResponse = Input<JoinGroupResponse>
 export type SyncResponse = Input<SyncGroupResponse>
 
-const EMPTY = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 /** Limits the prefix of a member id, so that the whole id fits in a protocol string. */
 const MEMBER_ID_PREFIX_MAX = 255
 
@@ -41,7 +41,7 @@ export class ClassicMember {
   /** The supported protocols, in order of preference. */
   protocols: readonly MemberProtocol[]
   /** Empty until the leader has sent an assignment. */
-  assignment: Buffer = EMPTY
+  assignment: Buffer = EMPTY_BUFFER
   /** True while the member's first JoinGroup request is pending. */
   isNew = false
   /** The callbacks of the member's pending JoinGroup and SyncGroup requests. */
@@ -59,7 +59,7 @@ export class ClassicMember {
   }
 
   metadataFor(protocol: string | null): Buffer {
-    return this.protocols.find(({ name }) => name === protocol)?.metadata ?? EMPTY
+    return this.protocols.find(({ name }) => name === protocol)?.metadata ?? EMPTY_BUFFER
   }
 
   /** Whether joining with these protocols changes nothing. */
@@ -67,8 +67,8 @@ export class ClassicMember {
     return (
       protocols.length === this.protocols.length &&
       protocols.every(({ name, metadata }, i) => {
-        const own = this.protocols[i]
-        return own?.name === name && own.metadata.equals(metadata)
+        const currentProtocol = this.protocols[i]
+        return currentProtocol?.name === name && currentProtocol.metadata.equals(metadata)
       })
     )
   }

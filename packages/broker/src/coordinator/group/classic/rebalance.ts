@@ -8,9 +8,9 @@ import type { RebalanceReason } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember, JoinResponse } from './classic-member.ts'
 
-/** The timeout of a new member's pending JoinGroup. It cannot send heartbeats yet, so its client may be gone. */
+/** The timeout of a new member's pending JoinGroup. The member sends no heartbeats yet, so it may fail undetected. */
 const NEW_MEMBER_JOIN_MS = 300_000
-const EMPTY = Buffer.alloc(0)
+const EMPTY_BUFFER = Buffer.alloc(0)
 
 /**
  * Drives the two phases of a rebalance. The join phase lasts until all members have rejoined or the rebalance timeout
@@ -40,7 +40,7 @@ export class Rebalance {
     group.transitionTo('PreparingRebalance', nowMs)
     this.#rebalanceStarts.set(group, { atMs: nowMs, reason })
     probe.rebalanceStarted(group.groupId, group.generation, reason)
-    if (!isInitial) return group.haveAllJoined ? this.#complete(group, nowMs) : this.#awaitJoins(group)
+    if (!isInitial) return group.haveAllJoined ? this.#completeJoinPhase(group, nowMs) : this.#awaitJoins(group)
     // The initial delay lets members that start together join in a single rebalance.
     const delayMs = settings().initialRebalanceDelayMs
     const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0)
@@ -54,12 +54,12 @@ export class Rebalance {
   completeIfAllJoined(group: ClassicGroup, nowMs: number): GroupResult {
     if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.haveAllJoined)
       return nothing()
-    return this.#complete(group, nowMs)
+    return this.#completeJoinPhase(group, nowMs)
   }
 
   /** Completes the pending SyncGroup requests once the leader's assignment is stored. */
   assigned(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): void {
-    for (const member of group.members.values()) member.assignment = assignments.get(member.memberId) ?? EMPTY
+    for (const member of group.members.values()) member.assignment = assignments.get(member.memberId) ?? EMPTY_BUFFER
     this.#completeSyncs(group, 'NONE')
     group.transitionTo('Stable', nowMs)
     const start = this.#rebalanceStarts.get(group)
@@ -70,7 +70,7 @@ export class Rebalance {
   }
 
   failSyncs(group: ClassicGroup, error: ErrorName): void {
-    for (const member of group.members.values()) member.assignment = EMPTY
+    for (const member of group.members.values()) member.assignment = EMPTY_BUFFER
     this.#completeSyncs(group, error)
   }
 
@@ -96,7 +96,7 @@ export class Rebalance {
     timers.cancel(sessionKey(group, memberId))
     const member = group.members.get(memberId)
     member?.completeJoin(joinFailure('UNKNOWN_MEMBER_ID'))
-    member?.completeSync({ errorCode: Errors.UNKNOWN_MEMBER_ID.code, assignment: EMPTY })
+    member?.completeSync({ errorCode: Errors.UNKNOWN_MEMBER_ID.code, assignment: EMPTY_BUFFER })
     group.remove(memberId)
   }
 
@@ -116,8 +116,8 @@ export class Rebalance {
   #awaitJoins(group: ClassicGroup): GroupResult {
     const { timers, find } = this.#context
     timers.set(joinKey(group), group.rebalanceTimeoutMs, nowMs => {
-      const current = find(group.groupId)
-      return current?.state === 'PreparingRebalance' ? this.#complete(current, nowMs) : nothing()
+      const currentGroup = find(group.groupId)
+      return currentGroup?.state === 'PreparingRebalance' ? this.#completeJoinPhase(currentGroup, nowMs) : nothing()
     })
     return nothing()
   }
@@ -129,16 +129,18 @@ export class Rebalance {
   ): GroupResult {
     const group = this.#context.find(groupId)
     if (group?.state !== 'PreparingRebalance') return nothing()
-    if (!group.hasNewMember || leftMs === 0) return this.#complete(group, nowMs)
+    if (!group.hasNewMember || leftMs === 0) return this.#completeJoinPhase(group, nowMs)
     group.hasNewMember = false
-    const next = Math.min(this.#context.settings().initialRebalanceDelayMs, leftMs)
-    const after = { delayMs: next, leftMs: Math.max(leftMs - delayMs, 0) }
-    this.#context.timers.set(joinKey(group), next, laterMs => this.#onInitialDelayExpired(groupId, after, laterMs))
+    const nextDelayMs = Math.min(this.#context.settings().initialRebalanceDelayMs, leftMs)
+    const nextDelay = { delayMs: nextDelayMs, leftMs: Math.max(leftMs - delayMs, 0) }
+    this.#context.timers.set(joinKey(group), nextDelayMs, laterMs =>
+      this.#onInitialDelayExpired(groupId, nextDelay, laterMs)
+    )
     return nothing()
   }
 
   /** Ends the join phase. Dynamic members that have not rejoined are removed; static members stay. */
-  #complete(group: ClassicGroup, nowMs: number): GroupResult {
+  #completeJoinPhase(group: ClassicGroup, nowMs: number): GroupResult {
     const { timers, probe } = this.#context
     timers.cancel(joinKey(group))
     for (const member of group.members.values()) {
@@ -167,7 +169,7 @@ export class Rebalance {
   #storeEmptyGroup(group: ClassicGroup): GroupResult {
     this.#rebalanceStarts.delete(group)
     group.isStored = true
-    return { records: [group.toRecord(() => EMPTY)], response: undefined, isApplied: true }
+    return { records: [group.toRecord(() => EMPTY_BUFFER)], response: undefined, isApplied: true }
   }
 
   /** Removes members that joined but never sent SyncGroup, because their partitions would not be consumed. */
@@ -207,11 +209,12 @@ export class Rebalance {
 
   #completeSyncs(group: ClassicGroup, error: ErrorName): void {
     const { protocolType, protocol } = group
-    const names = error === 'NONE' ? { protocolType, protocolName: protocol } : {}
+    const protocolFields = error === 'NONE' ? { protocolType, protocolName: protocol } : {}
     for (const member of group.members.values()) {
       const { assignment } = member
       // The session timeout was not enforced while the request was pending.
-      if (member.completeSync({ errorCode: Errors[error].code, ...names, assignment })) this.touch(group, member)
+      if (member.completeSync({ errorCode: Errors[error].code, ...protocolFields, assignment }))
+        this.touch(group, member)
     }
   }
 }

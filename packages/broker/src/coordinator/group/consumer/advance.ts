@@ -21,7 +21,7 @@ import { computeTarget } from './target-assignment.ts'
 import { NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
 /** Above this member count, the interval between target assignments grows with the group. */
-const SMALL_GROUP = 100
+const SMALL_GROUP_SIZE_MAX = 100
 
 const ASSIGNORS = new Map([uniformAssignor, rangeAssignor].map(assignor => [assignor.name, assignor]))
 
@@ -50,7 +50,7 @@ export interface HeartbeatOutcome {
 }
 
 /** The group's members including the updated one. Computed lazily, because most heartbeats do not need it. */
-interface Members {
+interface LazyMembers {
   readonly members: () => ReadonlyMap<string, ConsumerMember>
 }
 
@@ -58,8 +58,8 @@ interface Members {
  * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
  * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
-export function advance(context: GroupContext, group: ConsumerGroup, step: MemberUpdate): HeartbeatOutcome {
-  const { before, after, replaced, nowMs } = step
+export function advance(context: GroupContext, group: ConsumerGroup, update: MemberUpdate): HeartbeatOutcome {
+  const { before, after, replaced, nowMs } = update
   const { groupId } = group
   const records: GroupRecord[] = []
   if (replaced !== null) records.push(...memberTombstones(groupId, replaced.memberId))
@@ -67,21 +67,21 @@ export function advance(context: GroupContext, group: ConsumerGroup, step: Membe
   if (isNew || after !== before) records.push(memberRecord(groupId, after))
 
   const subscriptionChanged = !isSameSubscription(before, after)
-  let all: ReadonlyMap<string, ConsumerMember> | null = null
-  const members = (): ReadonlyMap<string, ConsumerMember> => (all ??= membersWith(group, step))
-  const { epoch, reason, hash } = groupEpoch(context, group, { ...step, isNew, subscriptionChanged, members })
+  let cachedMembers: ReadonlyMap<string, ConsumerMember> | null = null
+  const members = (): ReadonlyMap<string, ConsumerMember> => (cachedMembers ??= membersWith(group, update))
+  const { epoch, reason, hash } = groupEpoch(context, group, { ...update, isNew, subscriptionChanged, members })
   if (reason !== null) records.push(epochRecord(groupId, epoch, hash))
 
-  const waitMs = epoch <= group.assignmentEpoch ? 0 : untilNextTarget(context, group, after, nowMs)
+  const waitMs = epoch <= group.assignmentEpoch ? 0 : nextTargetDelayMs(context, group, after, nowMs)
   const hasTarget = epoch <= group.assignmentEpoch || waitMs > 0
   const target = hasTarget
     ? group.targetOf((replaced ?? after).memberId)
-    : newTarget(context, group, { ...step, members }, records)
+    : newTarget(context, group, { ...update, members }, records)
   if (!hasTarget) records.push(targetEpochRecord(groupId, epoch, nowMs))
   else if (replaced !== null) records.push(targetRecord(groupId, after.memberId, target))
 
   const targetEpoch = hasTarget ? group.assignmentEpoch : epoch
-  const member = reconcileMember(context, group, { ...step, targetEpoch, target, subscriptionChanged })
+  const member = reconcileMember(context, group, { ...update, targetEpoch, target, subscriptionChanged })
   if (member !== after || isNew) records.push(currentAssignmentRecord(groupId, member))
   return { records, member, reason, waitMs }
 }
@@ -96,21 +96,21 @@ export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<Memb
 function groupEpoch(
   { topics }: GroupContext,
   group: ConsumerGroup,
-  step: MemberUpdate & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
+  update: MemberUpdate & LazyMembers & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
-  const { subscriptionChanged, isMatchChanged, isNew } = step
+  const { subscriptionChanged, isMatchChanged, isNew } = update
   // Epoch 0 means "joining" in a heartbeat, so a group with members must move past it.
-  let isDue = subscriptionChanged || isMatchChanged || group.epoch === 0
+  let needsEpochBump = subscriptionChanged || isMatchChanged || group.epoch === 0
   const { topicsVersion } = topics
-  if (!isDue && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
-  const hash = metadataHash(subscribedNames(step.members().values(), step.regexes), topics)
+  if (!needsEpochBump && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
+  const hash = metadataHash(subscribedNames(update.members().values(), update.regexes), topics)
   const haveTopicsChanged = hash !== group.metadataHash
-  isDue ||= haveTopicsChanged
+  needsEpochBump ||= haveTopicsChanged
   // After a change the version stays unchecked, because the write may fail. The next heartbeat checks again.
-  if (!isDue) group.checkedVersion = topicsVersion
-  if (!isDue) return { epoch: group.epoch, reason: null, hash }
-  const own: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
-  const reason = isNew || subscriptionChanged ? own : 'topics_changed'
+  if (!needsEpochBump) group.checkedVersion = topicsVersion
+  if (!needsEpochBump) return { epoch: group.epoch, reason: null, hash }
+  const memberReason: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
+  const reason = isNew || subscriptionChanged ? memberReason : 'topics_changed'
   return { epoch: group.epoch + 1, reason, hash }
 }
 
@@ -118,30 +118,30 @@ function groupEpoch(
  * Rate-limits target assignments by group size. Their cost grows with the group, and a thousand simultaneous joins
  * would otherwise compute one each. Classic protocol members cannot wait.
  */
-function untilNextTarget(
+function nextTargetDelayMs(
   { timing }: GroupContext,
   { groupId, members, assignedMs }: ConsumerGroup,
   { classic }: ConsumerMember,
   nowMs: number
 ): number {
   if (classic !== null || assignedMs > nowMs) return 0
-  const sizeMs = members.size > SMALL_GROUP ? members.size : 0
-  return Math.max(0, assignedMs + Math.max(sizeMs, timing(groupId).assignmentIntervalMs) - nowMs)
+  const sizeDelayMs = members.size > SMALL_GROUP_SIZE_MAX ? members.size : 0
+  return Math.max(0, assignedMs + Math.max(sizeDelayMs, timing(groupId).assignmentIntervalMs) - nowMs)
 }
 
 /** Computes a target assignment, appends its changes to `records`, and returns this member's target. */
 function newTarget(
   { topics, settings }: GroupContext,
   group: ConsumerGroup,
-  step: MemberUpdate & Members,
+  update: MemberUpdate & LazyMembers,
   records: GroupRecord[]
 ): TopicPartitions {
-  const { after, replaced, regexes } = step
+  const { after, replaced, regexes } = update
   const { groupId } = group
-  const members = step.members()
-  const preferred = ASSIGNORS.get(preferredAssignor(members.values()))
+  const members = update.members()
+  const requestedAssignor = ASSIGNORS.get(preferredAssignor(members.values()))
   const { target, changed, removed } = computeTarget({
-    assignor: preferred ?? ASSIGNORS.get(settings().consumer.assignors[0] ?? '') ?? uniformAssignor,
+    assignor: requestedAssignor ?? ASSIGNORS.get(settings().consumer.assignors[0] ?? '') ?? uniformAssignor,
     members: subscriptionsOf(members, regexes, topics),
     target: group.targets,
     replaced: new Map(replaced === null ? [] : [[after.memberId, replaced.memberId]]),
@@ -176,6 +176,6 @@ function reconcileMember(
 function isSameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
   if (a.subscribedRegex !== b.subscribedRegex) return false
   const names = new Set(a.subscribedTopics)
-  const others = new Set(b.subscribedTopics)
-  return names.size === others.size && b.subscribedTopics.every(name => names.has(name))
+  const otherNames = new Set(b.subscribedTopics)
+  return names.size === otherNames.size && b.subscribedTopics.every(name => names.has(name))
 }

@@ -40,14 +40,15 @@ export class ClassicMembers {
     const memberId = isUnknown ? newMemberId(request, prng) : request.memberId
     checkGroupSize(this.#context, group, memberId)
     const [protocol] = request.protocols
-    if (protocol === undefined || !supports(group, request)) throw inconsistent(`of member ${memberId}`)
+    if (protocol === undefined || !supportsProtocols(group, request))
+      throw inconsistentProtocolError(`of member ${memberId}`)
     if (isUnknown && instanceId === null && apiVersion >= KNOWN_MEMBER_ID_VERSION) {
       reply(joinFailure('MEMBER_ID_REQUIRED', memberId))
       return nothing()
     }
     const subscription = readSubscription(protocol.metadata, memberId)
     const { before, replaced } = resolveMember(group, { memberId, instanceId, isUnknown })
-    const after = joined(before, request, subscription)
+    const after = applyJoinRequest(before, request, subscription)
     const owned = byTopicId(subscription.ownedPartitions, topics)
     const { records, member, reason } = advanceMember(this.#context, group, { before, after, replaced, owned, nowMs })
 
@@ -83,17 +84,20 @@ export class ClassicMembers {
     const { timeouts, topics } = this.#context
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
-    const [first] = classic.protocols
-    if (protocolType !== null && protocolType !== CONSUMER_PROTOCOL_TYPE) throw inconsistent(`type ${protocolType}`)
-    if (protocolName !== null && protocolName !== first?.name) throw inconsistent(`name ${protocolName}`)
+    const [preferredProtocol] = classic.protocols
+    if (protocolType !== null && protocolType !== CONSUMER_PROTOCOL_TYPE)
+      throw inconsistentProtocolError(`type ${protocolType}`)
+    if (protocolName !== null && protocolName !== preferredProtocol?.name)
+      throw inconsistentProtocolError(`name ${protocolName}`)
     // A revoking member needs its assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
       timeouts.expectJoin(group.groupId, member)
-      throw rebalancing(group)
+      throw rebalanceInProgressError(group)
     }
     timeouts.synced(group.groupId, member.memberId)
     timeouts.touch(group.groupId, member)
-    const version = first === undefined ? 0 : readSubscription(first.metadata, member.memberId).version
+    const version =
+      preferredProtocol === undefined ? 0 : readSubscription(preferredProtocol.metadata, member.memberId).version
     const assignment = encodeAssignment({ version, partitions: byTopicName(member.assigned, topics) })
     const committed = (): void => reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment })
     return { records: [], response: undefined, committed }
@@ -105,27 +109,31 @@ export class ClassicMembers {
     const { member } = classicMember(group, identity, generation)
     timeouts.touch(group.groupId, member)
     const isBehind = member.memberEpoch < group.epoch
-    const mayGetMore = member.state === 'unreleased' && !isWaiting(group, member)
-    if (!isBehind && member.state !== 'unrevoked' && !mayGetMore) return
+    const canReceivePartitions = member.state === 'unreleased' && !hasUnreleasedPartitions(group, member)
+    if (!isBehind && member.state !== 'unrevoked' && !canReceivePartitions) return
     timeouts.expectJoin(group.groupId, member)
-    throw rebalancing(group)
+    throw rebalanceInProgressError(group)
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(group: ConsumerGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
-    const removed = new Set<ConsumerMember>()
-    const response = leaving.map((identity): ErrorName => {
+  leave(
+    group: ConsumerGroup,
+    leavingMembers: readonly MemberIdentity[],
+    nowMs: number
+  ): GroupResult<readonly ErrorName[]> {
+    const removedMembers = new Set<ConsumerMember>()
+    const response = leavingMembers.map((identity): ErrorName => {
       try {
-        removed.add(classicMember(group, identity, null).member)
+        removedMembers.add(classicMember(group, identity, null).member)
         return 'NONE'
       } catch (error) {
         if (error instanceof CoordinatorError) return error.errorName
         throw error
       }
     })
-    if (removed.size === 0) return { records: [], response }
+    if (removedMembers.size === 0) return { records: [], response }
     const removal = { event: 'left', reason: 'member_left', nowMs } as const
-    return { ...this.#context.timeouts.remove(group, [...removed], removal), response }
+    return { ...this.#context.timeouts.remove(group, [...removedMembers], removal), response }
   }
 }
 
@@ -134,12 +142,16 @@ function resolveMember(
   { memberId, instanceId, isUnknown }: { memberId: string; instanceId: string | null; isUnknown: boolean }
 ): { before: ConsumerMember; replaced: ConsumerMember | null } {
   if (instanceId !== null && !isUnknown) return { before: group.staticMemberFor(instanceId, memberId), replaced: null }
-  const existing = instanceId === null ? undefined : group.staticMember(instanceId)
-  if (existing !== undefined) return replaceStaticMember(existing, { memberId, instanceId, isClassic: true })
+  const staticMember = instanceId === null ? undefined : group.staticMember(instanceId)
+  if (staticMember !== undefined) return replaceStaticMember(staticMember, { memberId, instanceId, isClassic: true })
   return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
 }
 
-function joined(before: ConsumerMember, request: JoinRequest, subscription: ConsumerSubscription): ConsumerMember {
+function applyJoinRequest(
+  before: ConsumerMember,
+  request: JoinRequest,
+  subscription: ConsumerSubscription
+): ConsumerMember {
   const { instanceId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = request
   return {
     ...before,
@@ -173,17 +185,22 @@ function classicMember(group: ConsumerGroup, { memberId, instanceId }: MemberIde
 }
 
 /** All classic members must have one protocol in common. */
-function supports(group: ConsumerGroup, { protocolType, protocols }: JoinRequest): boolean {
+function supportsProtocols(group: ConsumerGroup, { protocolType, protocols }: JoinRequest): boolean {
   if (protocolType !== CONSUMER_PROTOCOL_TYPE) return false
-  const others = [...group.members.values()].flatMap(({ classic }) => (classic === null ? [] : [classic.protocols]))
-  return protocols.some(({ name }) => others.every(theirs => theirs.some(each => each.name === name)))
+  const protocolLists = [...group.members.values()].flatMap(({ classic }) =>
+    classic === null ? [] : [classic.protocols]
+  )
+  return protocols.some(({ name }) =>
+    protocolLists.every(memberProtocols => memberProtocols.some(each => each.name === name))
+  )
 }
 
 /** Whether other members still own partitions of this member's target assignment. */
-function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
+function hasUnreleasedPartitions(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
   for (const [topicId, partitions] of group.targetOf(memberId)) {
-    const own = new Set(assigned.get(topicId))
-    if (partitions.some(partition => !own.has(partition) && group.ownerEpoch(topicId, partition) !== -1)) return true
+    const ownedPartitions = new Set(assigned.get(topicId))
+    if (partitions.some(partition => !ownedPartitions.has(partition) && group.ownerEpoch(topicId, partition) !== -1))
+      return true
   }
   return false
 }
@@ -192,15 +209,19 @@ function readSubscription(metadata: Buffer, memberId: string): ConsumerSubscript
   try {
     return decodeSubscription(metadata)
   } catch (error) {
-    if (error instanceof DecodeError) throw inconsistent(`of member ${memberId}, whose subscription is malformed`)
+    if (error instanceof DecodeError)
+      throw inconsistentProtocolError(`of member ${memberId}, whose subscription is malformed`)
     throw error
   }
 }
 
-function inconsistent(what: string): CoordinatorError {
-  return new CoordinatorError('INCONSISTENT_GROUP_PROTOCOL', `the protocol ${what} is incompatible with the group`)
+function inconsistentProtocolError(description: string): CoordinatorError {
+  return new CoordinatorError(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `the protocol ${description} is incompatible with the group`
+  )
 }
 
-function rebalancing({ groupId }: ConsumerGroup): CoordinatorError {
+function rebalanceInProgressError({ groupId }: ConsumerGroup): CoordinatorError {
   return new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; the member must rejoin`)
 }

@@ -78,8 +78,8 @@ export class ConsumerGroupManager {
     const response = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     if (memberEpoch === STATIC_LEAVE_EPOCH) {
       // The static member keeps its partitions until its session expires.
-      const departed = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
-      return { records: [currentAssignmentRecord(group.groupId, departed)], response }
+      const departedMember = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
+      return { records: [currentAssignmentRecord(group.groupId, departedMember)], response }
     }
     return { ...timeouts.remove(group, [member], { event: 'left', reason: 'member_left', nowMs }), response }
   }
@@ -87,12 +87,12 @@ export class ConsumerGroupManager {
   #resolveMember(group: ConsumerGroup, request: ConsumerHeartbeat) {
     const { memberId, memberEpoch, instanceId, owned } = request
     const isJoin = memberEpoch === JOIN_EPOCH
-    const existing = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)
-    if (isJoin && existing === undefined) {
+    const existingMember = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)
+    if (isJoin && existingMember === undefined) {
       return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
     }
-    if (isJoin && existing !== undefined && existing.memberId !== memberId)
-      return replaceStaticMember(existing, request)
+    if (isJoin && existingMember !== undefined && existingMember.memberId !== memberId)
+      return replaceStaticMember(existingMember, request)
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     if (!isJoin) checkEpoch(member, memberEpoch, owned)
     return { before: member, replaced: null }
@@ -103,16 +103,16 @@ export class ConsumerGroupManager {
 export function advanceMember(
   context: ConsumerContext,
   group: ConsumerGroup,
-  step: Omit<MemberUpdate, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
+  update: Omit<MemberUpdate, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
 ): HeartbeatOutcome {
-  const { before, after, nowMs } = step
+  const { before, after, nowMs } = update
   const isSameRegex = before.subscribedRegex === after.subscribedRegex
   if (isSameRegex && context.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
-    return advance(context, group, { ...step, regexes: group.regexes, isMatchChanged: false })
+    return advance(context, group, { ...update, regexes: group.regexes, isMatchChanged: false })
   }
-  const { regexes, isChanged, records } = context.regexes.step(group, membersWith(group, step), step)
-  const advanced = advance(context, group, { ...step, regexes, isMatchChanged: isChanged })
-  return { ...advanced, records: [...records, ...advanced.records] }
+  const { regexes, isChanged, records } = context.regexes.step(group, membersWith(group, update), update)
+  const outcome = advance(context, group, { ...update, regexes, isMatchChanged: isChanged })
+  return { ...outcome, records: [...records, ...outcome.records] }
 }
 
 /** Throws GROUP_MAX_SIZE_REACHED. */
@@ -128,15 +128,15 @@ export function checkGroupSize({ settings }: GroupContext, group: ConsumerGroup,
  * been used before and may still have commits in flight.
  */
 export function replaceStaticMember(
-  existing: ConsumerMember,
+  existingMember: ConsumerMember,
   { memberId, instanceId, isClassic = false }: { memberId: string; instanceId: string | null; isClassic?: boolean }
 ) {
-  if (existing.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && existing.classic === null) {
-    const message = `instance id ${instanceId} is in use: ${existing.memberId} must leave before ${memberId} can join`
+  if (existingMember.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && existingMember.classic === null) {
+    const message = `instance id ${instanceId} is in use: ${existingMember.memberId} must leave before ${memberId} can join`
     throw new CoordinatorError('UNRELEASED_INSTANCE_ID', message)
   }
-  const before = { ...existing, memberId, memberEpoch: 0, previousEpoch: 0, partitionEpochs: new Map() }
-  return { before, replaced: existing }
+  const before = { ...existingMember, memberId, memberEpoch: 0, previousEpoch: 0, partitionEpochs: new Map() }
+  return { before, replaced: existingMember }
 }
 
 /** Accepts the previous epoch if the member owns only assigned partitions: the last response may have been lost. */
@@ -163,7 +163,7 @@ function withHeartbeat(before: ConsumerMember, request: ConsumerHeartbeat): Cons
     rackId: request.rackId ?? defaults.rackId,
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? defaults.serverAssignor,
-    subscribedTopics: sameList(before.subscribedTopics, request.subscribedTopics ?? defaults.subscribedTopics),
+    subscribedTopics: reuseIfEqual(before.subscribedTopics, request.subscribedTopics ?? defaults.subscribedTopics),
     subscribedRegex: request.subscribedRegex ?? defaults.subscribedRegex,
     clientId,
     clientHost,
@@ -173,6 +173,6 @@ function withHeartbeat(before: ConsumerMember, request: ConsumerHeartbeat): Cons
   return keys.every(key => fields[key] === before[key]) ? before : { ...before, ...fields }
 }
 
-function sameList(before: readonly string[], now: readonly string[]): readonly string[] {
-  return before.length === now.length && before.every((name, i) => name === now[i]) ? before : now
+function reuseIfEqual(before: readonly string[], after: readonly string[]): readonly string[] {
+  return before.length === after.length && before.every((name, i) => name === after[i]) ? before : after
 }

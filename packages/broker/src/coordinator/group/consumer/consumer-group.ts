@@ -40,12 +40,12 @@ export class ConsumerGroup implements Group {
   /** The last `topicsVersion` at which the metadata hash was found current, or −1. Not persisted. */
   checkedVersion = -1
   readonly #members = new Map<string, ConsumerMember>()
-  readonly #memberIdOf = new Map<string, string>()
+  readonly #memberIdByInstanceId = new Map<string, string>()
   readonly #target = new Map<string, TopicPartitions>()
   readonly #regexes = new Map<string, ResolvedRegex>()
   readonly #owners = new PartitionOwners()
   /** Subscriber counts by topic name, without regex subscriptions. */
-  readonly #subscribers = new Map<string, number>()
+  readonly #subscriberCounts = new Map<string, number>()
   #epoch = 0
   /** The wall time at which the group epoch was written. */
   #epochSinceMs = 0
@@ -129,7 +129,7 @@ export class ConsumerGroup implements Group {
   }
 
   staticMember(instanceId: string): ConsumerMember | undefined {
-    const memberId = this.#memberIdOf.get(instanceId)
+    const memberId = this.#memberIdByInstanceId.get(instanceId)
     return memberId === undefined ? undefined : this.#members.get(memberId)
   }
 
@@ -144,7 +144,7 @@ export class ConsumerGroup implements Group {
 
   /** All topics that members subscribe to, by name or by resolved regex. */
   subscribedTopics(): ReadonlySet<string> {
-    const topics = new Set(this.#subscribers.keys())
+    const topics = new Set(this.#subscriberCounts.keys())
     for (const { subscribedRegex } of this.#members.values()) {
       for (const topic of this.#regexes.get(subscribedRegex)?.topics ?? []) topics.add(topic)
     }
@@ -152,7 +152,7 @@ export class ConsumerGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    return this.#subscribers.has(topic) || this.subscribedTopics().has(topic)
+    return this.#subscriberCounts.has(topic) || this.subscribedTopics().has(topic)
   }
 
   /** Throws CoordinatorError. */
@@ -254,7 +254,8 @@ export class ConsumerGroup implements Group {
       case 'current-assignment': {
         // After compaction, the assignment record may precede the member record.
         const member = this.#members.get(record.memberId) ?? newConsumerMember(record.memberId)
-        if (record.value !== null || this.#members.has(record.memberId)) this.#put(withAssignment(member, record.value))
+        if (record.value !== null || this.#members.has(record.memberId))
+          this.#putMember(withAssignment(member, record.value))
         return false
       }
       case 'regex': {
@@ -279,20 +280,20 @@ export class ConsumerGroup implements Group {
     const member = this.#members.get(memberId)
     if (value === null) return member === undefined ? undefined : this.#remove(member)
     if (member !== undefined && member.instanceId !== value.instanceId) this.#forgetInstance(member)
-    this.#put(withMetadata(member ?? newConsumerMember(memberId), value))
-    if (value.instanceId !== null) this.#memberIdOf.set(value.instanceId, memberId)
+    this.#putMember(withMetadata(member ?? newConsumerMember(memberId), value))
+    if (value.instanceId !== null) this.#memberIdByInstanceId.set(value.instanceId, memberId)
   }
 
-  #put(member: ConsumerMember): void {
+  #putMember(member: ConsumerMember): void {
     const before = this.#members.get(member.memberId) ?? null
-    this.#count(before, -1)
-    this.#count(member, 1)
+    this.#updateSubscriberCounts(before, -1)
+    this.#updateSubscriberCounts(member, 1)
     this.#owners.replace(before, member)
     this.#members.set(member.memberId, member)
   }
 
   #remove(member: ConsumerMember): void {
-    this.#count(member, -1)
+    this.#updateSubscriberCounts(member, -1)
     this.#owners.replace(member, null)
     this.#members.delete(member.memberId)
     this.#forgetInstance(member)
@@ -300,14 +301,15 @@ export class ConsumerGroup implements Group {
 
   /** Keeps the mapping if a newer member already has the instance id. */
   #forgetInstance({ instanceId, memberId }: ConsumerMember): void {
-    if (instanceId !== null && this.#memberIdOf.get(instanceId) === memberId) this.#memberIdOf.delete(instanceId)
+    if (instanceId !== null && this.#memberIdByInstanceId.get(instanceId) === memberId)
+      this.#memberIdByInstanceId.delete(instanceId)
   }
 
-  #count(member: ConsumerMember | null, change: 1 | -1): void {
+  #updateSubscriberCounts(member: ConsumerMember | null, change: 1 | -1): void {
     for (const topic of member?.subscribedTopics ?? []) {
-      const count = (this.#subscribers.get(topic) ?? 0) + change
-      if (count === 0) this.#subscribers.delete(topic)
-      else this.#subscribers.set(topic, count)
+      const count = (this.#subscriberCounts.get(topic) ?? 0) + change
+      if (count === 0) this.#subscriberCounts.delete(topic)
+      else this.#subscriberCounts.set(topic, count)
     }
   }
 }
@@ -315,14 +317,14 @@ export class ConsumerGroup implements Group {
 /** The assignor that most members request; empty if none does. */
 export function preferredAssignor(members: Iterable<ConsumerMember>): string {
   const votes = new Map<string, number>()
-  let preferred = ''
+  let topAssignor = ''
   for (const { serverAssignor } of members) {
     if (serverAssignor === null) continue
     const count = (votes.get(serverAssignor) ?? 0) + 1
     votes.set(serverAssignor, count)
-    if (count > (votes.get(preferred) ?? 0)) preferred = serverAssignor
+    if (count > (votes.get(topAssignor) ?? 0)) topAssignor = serverAssignor
   }
-  return preferred
+  return topAssignor
 }
 
 /**
@@ -344,26 +346,26 @@ class PartitionOwners {
       this.#release(before.pendingRevocation, before.memberEpoch)
     }
     if (after !== null) {
-      this.#hold(after.assigned, after.memberEpoch)
-      this.#hold(after.pendingRevocation, after.memberEpoch)
+      this.#acquire(after.assigned, after.memberEpoch)
+      this.#acquire(after.pendingRevocation, after.memberEpoch)
     }
   }
 
   /** Releases only the partitions still owned in `epoch`, because another member's record may have taken them over. */
   #release(partitions: TopicPartitions, epoch: number): void {
-    for (const [topicId, numbers] of partitions) {
-      const held = this.#epochs.get(topicId)
-      if (held === undefined) continue
-      for (const number of numbers) if (held.get(number) === epoch) held.delete(number)
-      if (held.size === 0) this.#epochs.delete(topicId)
+    for (const [topicId, partitionIds] of partitions) {
+      const ownerEpochs = this.#epochs.get(topicId)
+      if (ownerEpochs === undefined) continue
+      for (const partition of partitionIds) if (ownerEpochs.get(partition) === epoch) ownerEpochs.delete(partition)
+      if (ownerEpochs.size === 0) this.#epochs.delete(topicId)
     }
   }
 
-  #hold(partitions: TopicPartitions, epoch: number): void {
-    for (const [topicId, numbers] of partitions) {
-      let held = this.#epochs.get(topicId)
-      if (held === undefined) this.#epochs.set(topicId, (held = new Map()))
-      for (const number of numbers) held.set(number, epoch)
+  #acquire(partitions: TopicPartitions, epoch: number): void {
+    for (const [topicId, partitionIds] of partitions) {
+      let ownerEpochs = this.#epochs.get(topicId)
+      if (ownerEpochs === undefined) this.#epochs.set(topicId, (ownerEpochs = new Map()))
+      for (const partition of partitionIds) ownerEpochs.set(partition, epoch)
     }
   }
 }

@@ -83,8 +83,8 @@ export function withMetadata(member: ConsumerMember, value: ConsumerMemberValue)
 /** Applies a current assignment record. A tombstone resets the assignment. */
 export function withAssignment(member: ConsumerMember, value: CurrentAssignmentValue | null): ConsumerMember {
   if (value === null) {
-    const none = { assigned: NO_PARTITIONS, pendingRevocation: NO_PARTITIONS, partitionEpochs: NO_EPOCHS }
-    return { ...member, ...none, memberEpoch: 0, previousEpoch: -1, state: 'stable' }
+    const emptyAssignment = { assigned: NO_PARTITIONS, pendingRevocation: NO_PARTITIONS, partitionEpochs: NO_EPOCHS }
+    return { ...member, ...emptyAssignment, memberEpoch: 0, previousEpoch: -1, state: 'stable' }
   }
   return {
     ...member,
@@ -101,10 +101,10 @@ export function withAssignment(member: ConsumerMember, value: CurrentAssignmentV
 export function withEpochs(member: ConsumerMember, before: ConsumerMember): ConsumerMember {
   const partitionEpochs = new Map<string, Map<number, number>>()
   for (const partitions of [member.assigned, member.pendingRevocation]) {
-    for (const [topicId, numbers] of partitions) {
-      const known = before.partitionEpochs.get(topicId)
+    for (const [topicId, partitionIds] of partitions) {
+      const previousEpochs = before.partitionEpochs.get(topicId)
       const epochs = partitionEpochs.get(topicId) ?? new Map<number, number>()
-      for (const number of numbers) epochs.set(number, known?.get(number) ?? member.memberEpoch)
+      for (const partition of partitionIds) epochs.set(partition, previousEpochs?.get(partition) ?? member.memberEpoch)
       partitionEpochs.set(topicId, epochs)
     }
   }
@@ -113,11 +113,11 @@ export function withEpochs(member: ConsumerMember, before: ConsumerMember): Cons
 
 /** Old record versions lack assignment epochs, which then default to the member epoch. */
 function epochsOf({ memberEpoch, assignedPartitions, partitionsPendingRevocation }: CurrentAssignmentValue) {
-  const all = new Map<string, Map<number, number>>()
+  const epochsByTopic = new Map<string, Map<number, number>>()
   for (const { topicId, partitions, assignmentEpochs } of [...assignedPartitions, ...partitionsPendingRevocation]) {
-    const epochs = all.get(topicId) ?? new Map<number, number>()
+    const epochs = epochsByTopic.get(topicId) ?? new Map<number, number>()
     for (const [i, partition] of partitions.entries()) epochs.set(partition, assignmentEpochs[i] ?? memberEpoch)
-    all.set(topicId, epochs)
+    epochsByTopic.set(topicId, epochs)
   }
-  return all
+  return epochsByTopic
 }

@@ -9,7 +9,7 @@ export const JOIN_EPOCH = 0
 export const STATIC_LEAVE_EPOCH = -2
 
 /** From this ConsumerGroupHeartbeat version, clients generate their member ids. */
-const OWN_MEMBER_ID_VERSION = 1
+const CLIENT_MEMBER_ID_VERSION = 1
 
 /** A ConsumerGroupHeartbeat request. Null or −1 means that a field is unchanged since the last heartbeat. */
 export interface ConsumerHeartbeat {
@@ -48,13 +48,16 @@ export function isFullHeartbeat(request: ConsumerHeartbeat): boolean {
 /** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
-  if (instanceId?.trim() === '') throw invalid('the instance id is blank: set group.instance.id to a name, or unset it')
-  if (request.rackId?.trim() === '') throw invalid('the rack id is blank: set client.rack to a name, or unset it')
-  if (memberId.trim() === '' && (apiVersion >= OWN_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH)) {
-    throw invalid('the heartbeat has no member id')
+  if (instanceId?.trim() === '')
+    throw invalidRequest('the instance id is blank: set group.instance.id to a name, or unset it')
+  if (request.rackId?.trim() === '')
+    throw invalidRequest('the rack id is blank: set client.rack to a name, or unset it')
+  if (memberId.trim() === '' && (apiVersion >= CLIENT_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH)) {
+    throw invalidRequest('the heartbeat has no member id')
   }
-  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalid(`member epoch ${memberEpoch} is out of range`)
-  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) throw invalid('a static leave needs an instance id')
+  if (memberEpoch < STATIC_LEAVE_EPOCH) throw invalidRequest(`member epoch ${memberEpoch} is out of range`)
+  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null)
+    throw invalidRequest('a static leave needs an instance id')
   if (memberEpoch === JOIN_EPOCH) checkJoin(request)
   if (serverAssignor === null || assignors.includes(serverAssignor)) return
   const message = `this broker has no assignor ${serverAssignor}: choose one of ${assignors.join(', ')}`
@@ -62,12 +65,12 @@ export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly s
 }
 
 function checkJoin({ rebalanceTimeoutMs, owned, subscribedTopics, subscribedRegex }: ConsumerHeartbeat): void {
-  if (rebalanceTimeoutMs === -1) throw invalid('a joining member must send its rebalance timeout')
-  if (owned?.size !== 0) throw invalid('a joining member must send an empty list of owned partitions')
+  if (rebalanceTimeoutMs === -1) throw invalidRequest('a joining member must send its rebalance timeout')
+  if (owned?.size !== 0) throw invalidRequest('a joining member must send an empty list of owned partitions')
   if (subscribedTopics !== null || subscribedRegex !== null) return
-  throw invalid('a joining member must subscribe to topic names or to a regular expression')
+  throw invalidRequest('a joining member must subscribe to topic names or to a regular expression')
 }
 
-function invalid(message: string): CoordinatorError {
+function invalidRequest(message: string): CoordinatorError {
   return new CoordinatorError('INVALID_REQUEST', message)
 }

@@ -57,18 +57,18 @@ export class MemberTimeouts {
 
   /** Starts the timeout within which a classic member must rejoin. */
   expectJoin(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
-    if (this.#context.timers.has(key('join', groupId, memberId))) return
+    if (this.#context.timers.has(timerKey('join', groupId, memberId))) return
     this.#startTimeout('join', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'member_expired' })
   }
 
   /** Starts the timeout within which a classic member must send SyncGroup. */
   expectSync(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
-    this.#context.timers.cancel(key('join', groupId, memberId))
+    this.#context.timers.cancel(timerKey('join', groupId, memberId))
     this.#startTimeout('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
   }
 
   synced(groupId: string, memberId: string): void {
-    this.#context.timers.cancel(key('sync', groupId, memberId))
+    this.#context.timers.cancel(timerKey('sync', groupId, memberId))
   }
 
   /** Removes the members, so that their partitions are reassigned. */
@@ -76,7 +76,7 @@ export class MemberTimeouts {
     const { probe } = this.#context
     const { groupId } = group
     const records =
-      downgrade(this.#context, group, members, { replacement: null, nowMs }) ?? this.#removal(group, members)
+      downgrade(this.#context, group, members, { replacement: null, nowMs }) ?? this.#removalRecords(group, members)
     for (const { memberId } of members) this.#cancelTimeouts(groupId, memberId)
     return {
       records,
@@ -85,7 +85,7 @@ export class MemberTimeouts {
         for (const member of members) probe.member(groupId, event, member)
         this.reportRebalance(groupId, reason, nowMs)
       },
-      // The removal was not committed, so their timeouts must run again.
+      // The removal was not committed, so restart the members' timeouts.
       failed: () => {
         for (const member of members) this.#restartTimeouts(groupId, member)
       }
@@ -118,16 +118,16 @@ export class MemberTimeouts {
   }
 
   #cancelTimeouts(groupId: string, memberId: string): void {
-    for (const kind of TIMEOUT_KINDS) this.#context.timers.cancel(key(kind, groupId, memberId))
+    for (const kind of TIMEOUT_KINDS) this.#context.timers.cancel(timerKey(kind, groupId, memberId))
   }
 
-  #removal(group: ConsumerGroup, leaving: readonly ConsumerMember[]): GroupRecord[] {
+  #removalRecords(group: ConsumerGroup, leavingMembers: readonly ConsumerMember[]): GroupRecord[] {
     const { groupId } = group
     const members = new Map(group.members)
-    for (const { memberId } of leaving) members.delete(memberId)
+    for (const { memberId } of leavingMembers) members.delete(memberId)
     const hash = metadataHash(subscribedNames(members.values(), group.regexes), this.#context.topics)
     return [
-      ...leaving.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
+      ...leavingMembers.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
       ...unusedRegexTombstones(group, subscribedRegexes(members)),
       epochRecord(groupId, group.epoch + 1, hash)
     ]
@@ -140,7 +140,7 @@ export class MemberTimeouts {
     timeout: { timeoutMs: number; reason: RebalanceReason; isLate?: (member: ConsumerMember) => boolean }
   ): void {
     const { timers, find } = this.#context
-    timers.set(key(kind, groupId, memberId), timeout.timeoutMs, nowMs => {
+    timers.set(timerKey(kind, groupId, memberId), timeout.timeoutMs, nowMs => {
       const group = find(groupId)
       const member = group?.members.get(memberId)
       if (group === undefined || member === undefined || timeout.isLate?.(member) === false) return nothing()
@@ -150,6 +150,6 @@ export class MemberTimeouts {
 }
 
 // The prefix avoids the timer keys of classic groups. The member id precedes the group id because it has no spaces.
-function key(kind: TimeoutKind, groupId: string, memberId: string): string {
+function timerKey(kind: TimeoutKind, groupId: string, memberId: string): string {
   return `consumer ${kind} ${memberId} ${groupId}`
 }

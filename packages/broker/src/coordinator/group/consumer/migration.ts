@@ -49,20 +49,20 @@ export function upgrade(context: GroupContext, group: ClassicGroup, nowMs: numbe
 }
 
 /**
- * Returns the records that convert the group to classic after removing `leaving` and adding `replacement`, or
- * null if no downgrade applies. The members may be mid-reconciliation, so the classic group must rebalance first. It
- * is stored without a leader, which triggers that rebalance even after a restart.
+ * Returns the records that convert the group to classic after removing `leavingMembers` and adding `replacement`, or
+ * null if no downgrade applies. The members may be mid-reconciliation, so the classic group must rebalance first. The
+ * group is stored without a leader, which triggers that rebalance even after a restart.
  */
 export function downgrade(
   { settings, topics }: GroupContext,
   group: ConsumerGroup,
-  leaving: readonly ConsumerMember[],
+  leavingMembers: readonly ConsumerMember[],
   { replacement, nowMs }: { readonly replacement: ConsumerMember | null; readonly nowMs: number }
 ): readonly GroupRecord[] | null {
   const { consumer, membersMax } = settings()
   if (consumer.migrationPolicy !== 'downgrade' && consumer.migrationPolicy !== 'bidirectional') return null
-  const remaining = [...group.members.values()].filter(member => !leaving.includes(member))
-  const members = replacement === null ? remaining : [...remaining, replacement]
+  const remainingMembers = [...group.members.values()].filter(member => !leavingMembers.includes(member))
+  const members = replacement === null ? remainingMembers : [...remainingMembers, replacement]
   if (members.length === 0 || members.length > membersMax) return null
   if (members.some(({ classic }) => classic === null)) return null
 
@@ -72,9 +72,9 @@ export function downgrade(
   classicGroup.protocol = classicGroup.selectProtocol()
   classicGroup.leaderId = null
   // Use the current assignment, because partitions in a member's target may still have another owner.
-  const assigned = new Map(members.map(member => [member.memberId, member.assigned]))
+  const assignmentByMember = new Map(members.map(member => [member.memberId, member.assigned]))
   const assignmentOf = ({ memberId }: ClassicMember): Buffer =>
-    encodeAssignment({ partitions: byTopicName(assigned.get(memberId) ?? NO_PARTITIONS, topics) })
+    encodeAssignment({ partitions: byTopicName(assignmentByMember.get(memberId) ?? NO_PARTITIONS, topics) })
   return [...group.tombstones(), classicGroup.toRecord(assignmentOf)]
 }
 
@@ -108,18 +108,18 @@ function toConsumer(
  * member owned when it joined and that is now unassigned stays pending revocation (KIP-429).
  */
 function withUniqueOwners(members: readonly ConsumerMember[]): ConsumerMember[] {
-  const taken = new Set<string>()
-  const claimUnowned = (all: TopicPartitions): TopicPartitions => {
-    const remaining = new Map<string, readonly number[]>()
-    for (const [topicId, partitions] of all) {
-      const own = partitions.filter(partition => !taken.has(`${topicId} ${partition}`))
-      for (const partition of own) taken.add(`${topicId} ${partition}`)
-      if (own.length > 0) remaining.set(topicId, own)
+  const claimedKeys = new Set<string>()
+  const claimUnowned = (candidates: TopicPartitions): TopicPartitions => {
+    const claimedByTopic = new Map<string, readonly number[]>()
+    for (const [topicId, partitions] of candidates) {
+      const unownedPartitions = partitions.filter(partition => !claimedKeys.has(`${topicId} ${partition}`))
+      for (const partition of unownedPartitions) claimedKeys.add(`${topicId} ${partition}`)
+      if (unownedPartitions.length > 0) claimedByTopic.set(topicId, unownedPartitions)
     }
-    return remaining
+    return claimedByTopic
   }
-  const assigned = members.map(member => ({ ...member, assigned: claimUnowned(member.assigned) }))
-  return assigned.map(member => {
+  const assignedMembers = members.map(member => ({ ...member, assigned: claimUnowned(member.assigned) }))
+  return assignedMembers.map(member => {
     const pendingRevocation = claimUnowned(member.pendingRevocation)
     const state = pendingRevocation.size === 0 ? 'stable' : 'unrevoked'
     return withEpochs({ ...member, state, pendingRevocation }, member)

@@ -65,20 +65,25 @@ function towardsTarget<M extends MemberProgress>(
   input: ReconciliationInput,
   memberEpoch = member.memberEpoch
 ): M {
-  const retained = new Map<string, readonly number[]>()
-  const revoked = new Map<string, readonly number[]>()
+  const retainedPartitions = new Map<string, readonly number[]>()
+  const revokedPartitions = new Map<string, readonly number[]>()
   const assigned = new Map<string, readonly number[]>()
   let state: MemberState = 'stable'
   for (const topicId of new Set([...input.target.keys(), ...member.assigned.keys()])) {
     const diff = diffOf(topicId, member, input)
     if (diff.hasUnreleased) state = 'unreleased'
-    if (diff.retained.length > 0) retained.set(topicId, diff.retained)
-    if (diff.revoked.length > 0) revoked.set(topicId, diff.revoked)
-    const all = [...diff.retained, ...diff.added].sort((a, b) => a - b)
-    if (all.length > 0) assigned.set(topicId, all)
+    if (diff.retained.length > 0) retainedPartitions.set(topicId, diff.retained)
+    if (diff.revoked.length > 0) revokedPartitions.set(topicId, diff.revoked)
+    const nextPartitions = [...diff.retained, ...diff.added].sort((a, b) => a - b)
+    if (nextPartitions.length > 0) assigned.set(topicId, nextPartitions)
   }
-  if (revoked.size > 0 && mayOwn(input.owned, revoked)) {
-    return transition(member, { state: 'unrevoked', memberEpoch, assigned: retained, pendingRevocation: revoked })
+  if (revokedPartitions.size > 0 && mayOwn(input.owned, revokedPartitions)) {
+    return transition(member, {
+      state: 'unrevoked',
+      memberEpoch,
+      assigned: retainedPartitions,
+      pendingRevocation: revokedPartitions
+    })
   }
   return transition(member, { state, memberEpoch: input.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
 }
@@ -88,38 +93,38 @@ function diffOf(
   member: MemberProgress,
   { target, subscribedTopicIds, ownerEpoch }: ReconciliationInput
 ): AssignmentDiff {
-  const targeted = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
-  const current = member.assigned.get(topicId) ?? []
-  const known = new Set(current)
-  const missing = [...targeted].filter(partition => !known.has(partition))
+  const targetPartitions = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
+  const currentPartitions = member.assigned.get(topicId) ?? []
+  const currentSet = new Set(currentPartitions)
+  const missingPartitions = [...targetPartitions].filter(partition => !currentSet.has(partition))
   // A partition that the member has just revoked is still registered to it, so it can get that partition back.
   const justRevoked = new Set(member.pendingRevocation.get(topicId))
   const isFree = (partition: number) => justRevoked.has(partition) || ownerEpoch(topicId, partition) === -1
-  const added = missing.filter(isFree)
+  const added = missingPartitions.filter(isFree)
   return {
-    retained: current.filter(partition => targeted.has(partition)),
-    revoked: current.filter(partition => !targeted.has(partition)),
+    retained: currentPartitions.filter(partition => targetPartitions.has(partition)),
+    revoked: currentPartitions.filter(partition => !targetPartitions.has(partition)),
     added,
-    hasUnreleased: added.length < missing.length
+    hasUnreleased: added.length < missingPartitions.length
   }
 }
 
 /** Revokes the partitions of unsubscribed topics without changing the member epoch. */
 function revokeUnsubscribed<M extends MemberProgress>(member: M, input: ReconciliationInput): M {
   const assigned = new Map(member.assigned)
-  const revoked = new Map(member.pendingRevocation)
+  const revokedPartitions = new Map(member.pendingRevocation)
   for (const [topicId, partitions] of member.assigned) {
     if (input.subscribedTopicIds.has(topicId)) continue
     assigned.delete(topicId)
-    revoked.set(
+    revokedPartitions.set(
       topicId,
-      [...(revoked.get(topicId) ?? []), ...partitions].sort((a, b) => a - b)
+      [...(revokedPartitions.get(topicId) ?? []), ...partitions].sort((a, b) => a - b)
     )
   }
   if (assigned.size === member.assigned.size) return member
   const { memberEpoch } = member
-  if (mayOwn(input.owned, revoked)) {
-    return transition(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revoked })
+  if (mayOwn(input.owned, revokedPartitions)) {
+    return transition(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revokedPartitions })
   }
   return transition(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
 }
@@ -127,19 +132,19 @@ function revokeUnsubscribed<M extends MemberProgress>(member: M, input: Reconcil
 /** Whether the member may still own any of `partitions`. True if it did not report its partitions. */
 function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boolean {
   if (owned === null) return true
-  for (const [topicId, numbers] of owned) {
-    const among = new Set(partitions.get(topicId))
-    if (numbers.some(number => among.has(number))) return true
+  for (const [topicId, partitionIds] of owned) {
+    const partitionSet = new Set(partitions.get(topicId))
+    if (partitionIds.some(partition => partitionSet.has(partition))) return true
   }
   return false
 }
 
 /** Any change also updates `previousEpoch`, so the epoch before that is no longer accepted. */
-function transition<M extends MemberProgress>(member: M, to: Omit<MemberProgress, 'previousEpoch'>): M {
+function transition<M extends MemberProgress>(member: M, nextProgress: Omit<MemberProgress, 'previousEpoch'>): M {
   const isUnchanged =
-    member.state === to.state &&
-    member.memberEpoch === to.memberEpoch &&
-    isSame(member.assigned, to.assigned) &&
-    isSame(member.pendingRevocation, to.pendingRevocation)
-  return isUnchanged ? member : { ...member, ...to, previousEpoch: member.memberEpoch }
+    member.state === nextProgress.state &&
+    member.memberEpoch === nextProgress.memberEpoch &&
+    isSame(member.assigned, nextProgress.assigned) &&
+    isSame(member.pendingRevocation, nextProgress.pendingRevocation)
+  return isUnchanged ? member : { ...member, ...nextProgress, previousEpoch: member.memberEpoch }
 }

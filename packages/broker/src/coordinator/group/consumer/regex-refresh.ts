@@ -25,7 +25,7 @@ export interface RegexStep {
 
 /** The minimum interval between refreshes, as in Kafka. A new regex is resolved immediately. */
 const REFRESH_MIN_MS = 10_000
-/** The poll interval while the compiler is loading. */
+/** The poll interval while the regex compiler is loading. */
 const LOAD_POLL_MS = 20
 
 interface RefreshProgress {
@@ -46,8 +46,8 @@ interface Refresh {
  */
 export class RegexRefresh {
   readonly #options: RegexOptions
-  readonly #last = new WeakMap<ConsumerGroup, Refresh>()
-  readonly #running = new Set<string>()
+  readonly #lastRefresh = new WeakMap<ConsumerGroup, Refresh>()
+  readonly #refreshingGroups = new Set<string>()
 
   constructor(options: RegexOptions) {
     this.#options = options
@@ -59,17 +59,17 @@ export class RegexRefresh {
     members: ReadonlyMap<string, ConsumerMember>,
     { nowMs, isVisible = () => true }: { readonly nowMs: number; readonly isVisible?: IsVisible | undefined }
   ): RegexStep {
-    const subscribed = subscribedRegexes(members)
-    const records = unusedRegexTombstones(group, subscribed)
-    const isIdle = this.#running.has(group.groupId) || !this.#isDue(group, subscribed, nowMs)
-    if (subscribed.size === 0 || isIdle) return { records, regexes: group.regexes, isChanged: false }
-    const matching = this.#begin(subscribed, isVisible)
+    const regexTexts = subscribedRegexes(members)
+    const records = unusedRegexTombstones(group, regexTexts)
+    const skipsRefresh = this.#refreshingGroups.has(group.groupId) || !this.#isDue(group, regexTexts, nowMs)
+    if (regexTexts.size === 0 || skipsRefresh) return { records, regexes: group.regexes, isChanged: false }
+    const matching = this.#startMatching(regexTexts, isVisible)
     if (matching !== null && matching.advance()) {
-      const resolved = this.#resolve(group, matching, nowMs)
-      for (const [text, regex] of resolved) records.push(regexRecord(group.groupId, text, regex))
-      return { records, regexes: new Map([...group.regexes, ...resolved]), isChanged: resolved.length > 0 }
+      const changedRegexes = this.#resolve(group, matching, nowMs)
+      for (const [text, regex] of changedRegexes) records.push(regexRecord(group.groupId, text, regex))
+      return { records, regexes: new Map([...group.regexes, ...changedRegexes]), isChanged: changedRegexes.length > 0 }
     }
-    this.#running.add(group.groupId)
+    this.#refreshingGroups.add(group.groupId)
     this.#scheduleNextStep(group.groupId, matching, isVisible)
     return { records, regexes: group.regexes, isChanged: false }
   }
@@ -79,15 +79,15 @@ export class RegexRefresh {
     return text === '' || (group.regexes.has(text) && !this.#isOutdated(group, nowMs))
   }
 
-  #isDue(group: ConsumerGroup, subscribed: ReadonlySet<string>, nowMs: number): boolean {
-    for (const text of subscribed) if (!group.regexes.has(text)) return true
+  #isDue(group: ConsumerGroup, regexTexts: ReadonlySet<string>, nowMs: number): boolean {
+    for (const text of regexTexts) if (!group.regexes.has(text)) return true
     return this.#isOutdated(group, nowMs)
   }
 
   #isOutdated(group: ConsumerGroup, nowMs: number): boolean {
-    const last = this.#last.get(group)
-    if (last === undefined) return true
-    return last.version !== this.#version && nowMs - last.atMs >= REFRESH_MIN_MS
+    const lastRefresh = this.#lastRefresh.get(group)
+    if (lastRefresh === undefined) return true
+    return lastRefresh.version !== this.#version && nowMs - lastRefresh.atMs >= REFRESH_MIN_MS
   }
 
   get #version(): number {
@@ -96,7 +96,7 @@ export class RegexRefresh {
   }
 
   /** Returns null while the compiler is loading. */
-  #begin(subscribed: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
+  #startMatching(regexTexts: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
     const { patterns, topics } = this.#options
     const { compile } = patterns
     if (compile === null) {
@@ -104,32 +104,32 @@ export class RegexRefresh {
       return null
     }
     const names = Array.from(topics.topics(), ({ name }) => name)
-    return new PatternMatching({ texts: subscribed, names, version: this.#version, compile, isVisible })
+    return new PatternMatching({ texts: regexTexts, names, version: this.#version, compile, isVisible })
   }
 
   #scheduleNextStep(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
     const delayMs = matching === null ? LOAD_POLL_MS : 0
     this.#options.timers.set(`regex ${groupId}`, delayMs, nowMs =>
-      this.#continue(groupId, { before: matching, isVisible, nowMs })
+      this.#continueRefresh(groupId, { before: matching, isVisible, nowMs })
     )
   }
 
-  #continue(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
+  #continueRefresh(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
     const { find, onEpochBump, topics } = this.#options
     const group = find(groupId)
-    const subscribed = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
-    const matching = before ?? this.#begin(subscribed, isVisible)
+    const regexTexts = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
+    const matching = before ?? this.#startMatching(regexTexts, isVisible)
     if (group !== undefined && (matching === null || !matching.advance())) {
       this.#scheduleNextStep(groupId, matching, isVisible)
       return nothing()
     }
-    this.#running.delete(groupId)
+    this.#refreshingGroups.delete(groupId)
     if (group === undefined || matching === null) return nothing()
-    const resolved = this.#resolve(group, matching, nowMs).filter(([text]) => subscribed.has(text))
-    if (resolved.length === 0) return nothing()
-    const regexes = new Map([...group.regexes, ...resolved])
+    const changedRegexes = this.#resolve(group, matching, nowMs).filter(([text]) => regexTexts.has(text))
+    if (changedRegexes.length === 0) return nothing()
+    const regexes = new Map([...group.regexes, ...changedRegexes])
     const hash = metadataHash(subscribedNames(group.members.values(), regexes), topics)
-    const records = resolved.map(([text, regex]) => regexRecord(groupId, text, regex))
+    const records = changedRegexes.map(([text, regex]) => regexRecord(groupId, text, regex))
     records.push(epochRecord(groupId, group.epoch + 1, hash))
     onEpochBump(group, nowMs)
     return { records, response: undefined }
@@ -137,29 +137,29 @@ export class RegexRefresh {
 
   /** Returns the regexes whose matching topics have changed. */
   #resolve(group: ConsumerGroup, { found, version }: PatternMatching, nowMs: number): [string, ResolvedRegex][] {
-    const resolved: [string, ResolvedRegex][] = []
+    const changedRegexes: [string, ResolvedRegex][] = []
     for (const [text, topics] of found) {
-      const known = group.regexes.get(text)?.topics
-      const isSame = known?.length === topics.length && known.every((name, i) => name === topics[i])
-      if (!isSame) resolved.push([text, { topics, version, resolvedMs: nowMs }])
+      const previousTopics = group.regexes.get(text)?.topics
+      const isSame = previousTopics?.length === topics.length && previousTopics.every((name, i) => name === topics[i])
+      if (!isSame) changedRegexes.push([text, { topics, version, resolvedMs: nowMs }])
     }
     // A refresh with changes is not remembered, because its write may fail. The next heartbeat checks again.
-    if (resolved.length === 0) this.#last.set(group, { version, atMs: nowMs })
-    return resolved
+    if (changedRegexes.length === 0) this.#lastRefresh.set(group, { version, atMs: nowMs })
+    return changedRegexes
   }
 }
 
 /** Builds tombstones for the regexes that no member subscribes to. */
-export function unusedRegexTombstones(group: ConsumerGroup, subscribed: ReadonlySet<string>): GroupRecord[] {
+export function unusedRegexTombstones(group: ConsumerGroup, regexTexts: ReadonlySet<string>): GroupRecord[] {
   return [...group.regexes.keys()]
-    .filter(text => !subscribed.has(text))
+    .filter(text => !regexTexts.has(text))
     .map(text => regexTombstone(group.groupId, text))
 }
 
 export function subscribedRegexes(members: ReadonlyMap<string, ConsumerMember>): Set<string> {
-  const subscribed = new Set<string>()
-  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') subscribed.add(subscribedRegex)
-  return subscribed
+  const regexTexts = new Set<string>()
+  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') regexTexts.add(subscribedRegex)
+  return regexTexts
 }
 
 function regexRecord(groupId: string, regularExpression: string, regex: ResolvedRegex): GroupRecord {

@@ -26,15 +26,15 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
 }
 
 function invalidRegex(text: string, reason: string): CoordinatorError {
-  const shown = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
-  const message = `cannot compile the subscription pattern \`${shown}\`: ${reason}`
+  const quotedText = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
+  const message = `cannot compile the subscription pattern \`${quotedText}\`: ${reason}`
   return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
 }
 
 /** Loads the regex compiler on first use, because most brokers never need it. */
 export class LazyPatterns {
   #compile: PatternCompiler | null = null
-  #loading: Promise<PatternCompiler> | null = null
+  #loadPromise: Promise<PatternCompiler> | null = null
 
   /** Null until the compiler is loaded. */
   get compile(): PatternCompiler | null {
@@ -42,12 +42,12 @@ export class LazyPatterns {
   }
 
   async load(): Promise<PatternCompiler> {
-    this.#loading ??= loadPatternCompiler()
-    return (this.#compile = await this.#loading)
+    this.#loadPromise ??= loadPatternCompiler()
+    return (this.#compile = await this.#loadPromise)
   }
 }
 
-/** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */
+/** The number of topic names matched per event loop turn. A match takes microseconds, or 0.5 ms at worst. */
 const MATCHES_PER_TURN = 200
 /** The cost of compiling a pattern, counted in matches. */
 const COMPILE_COST = 50
@@ -69,10 +69,10 @@ export class PatternMatching {
   readonly version: number
   readonly #texts: readonly string[]
   readonly #options: MatchingOptions
-  readonly #found = new Map<string, string[]>()
+  readonly #matchesByPattern = new Map<string, string[]>()
   /** The pattern that is being matched. */
   #pattern: TopicPattern | null = null
-  #at = 0
+  #nameIndex = 0
 
   constructor(options: MatchingOptions) {
     this.#options = options
@@ -82,24 +82,24 @@ export class PatternMatching {
 
   /** The sorted matching topic names by pattern. Complete once `advance` has returned true. */
   get found(): ReadonlyMap<string, readonly string[]> {
-    return this.#found
+    return this.#matchesByPattern
   }
 
   /** Does one event loop turn's worth of matching. Returns true when finished. */
   advance(): boolean {
-    let left = MATCHES_PER_TURN
-    while (this.#pattern !== null || this.#found.size < this.#texts.length) {
-      if (left <= 0) return false
-      if (this.#pattern === null) left -= this.#begin()
-      else left -= this.#match(this.#pattern, left)
+    let remainingMatches = MATCHES_PER_TURN
+    while (this.#pattern !== null || this.#matchesByPattern.size < this.#texts.length) {
+      if (remainingMatches <= 0) return false
+      if (this.#pattern === null) remainingMatches -= this.#startNextPattern()
+      else remainingMatches -= this.#match(this.#pattern, remainingMatches)
     }
     return true
   }
 
-  #begin(): number {
-    const text = this.#texts[this.#found.size] as string
-    this.#found.set(text, [])
-    this.#at = 0
+  #startNextPattern(): number {
+    const text = this.#texts[this.#matchesByPattern.size] as string
+    this.#matchesByPattern.set(text, [])
+    this.#nameIndex = 0
     try {
       this.#pattern = this.#options.compile(text)
     } catch (error) {
@@ -110,12 +110,12 @@ export class PatternMatching {
   }
 
   #match(pattern: TopicPattern, countMax: number): number {
-    const names = this.#options.names.slice(this.#at, this.#at + countMax)
-    const found = this.#found.get(pattern.text)
-    for (const name of names) if (pattern.matches(name) && this.#options.isVisible(name)) found?.push(name)
-    this.#at += names.length
-    if (this.#at >= this.#options.names.length) {
-      found?.sort()
+    const names = this.#options.names.slice(this.#nameIndex, this.#nameIndex + countMax)
+    const matchingTopics = this.#matchesByPattern.get(pattern.text)
+    for (const name of names) if (pattern.matches(name) && this.#options.isVisible(name)) matchingTopics?.push(name)
+    this.#nameIndex += names.length
+    if (this.#nameIndex >= this.#options.names.length) {
+      matchingTopics?.sort()
       this.#pattern = null
     }
     return Math.max(1, names.length)

@@ -57,15 +57,15 @@ export function subscriptionsOf(
   regexes: Regexes,
   topics: GroupTopics
 ): ReadonlyMap<string, MemberSubscription> {
-  const shared = new Map<string, Set<string>>()
+  const topicIdsBySubscription = new Map<string, Set<string>>()
   const subscriptions = new Map<string, MemberSubscription>()
   for (const [memberId, member] of members) {
     const { instanceId, rackId, subscribedTopics, subscribedRegex } = member
     const key = JSON.stringify([subscribedRegex, ...subscribedTopics])
-    let subscribedTopicIds = shared.get(key)
+    let subscribedTopicIds = topicIdsBySubscription.get(key)
     if (subscribedTopicIds === undefined) {
       subscribedTopicIds = topicIdsOf(member, regexes, topics)
-      shared.set(key, subscribedTopicIds)
+      topicIdsBySubscription.set(key, subscribedTopicIds)
     }
     subscriptions.set(memberId, { instanceId, rackId, subscribedTopicIds })
   }

@@ -36,26 +36,26 @@ export function computeTarget(input: TargetInput): TargetOutput {
     specs.set(memberId, { instanceId, rackId, subscribedTopicIds, owned: ownedBy(memberId, input) })
   }
   const assignments = assignor.assign({ members: specs, partitionCounts })
-  const next = new Map<string, TopicPartitions>()
+  const nextTarget = new Map<string, TopicPartitions>()
   const changed = new Map<string, TopicPartitions>()
   for (const memberId of members.keys()) {
     const assignment: MemberAssignment = assignments.get(memberId) ?? NO_PARTITIONS
-    const before = target.get(memberId)
-    if (before !== undefined && isSame(before, assignment)) {
-      next.set(memberId, before)
+    const previousTarget = target.get(memberId)
+    if (previousTarget !== undefined && isSame(previousTarget, assignment)) {
+      nextTarget.set(memberId, previousTarget)
       continue
     }
-    next.set(memberId, assignment)
+    nextTarget.set(memberId, assignment)
     changed.set(memberId, assignment)
   }
-  return { target: next, changed, removed: [...target.keys()].filter(memberId => !members.has(memberId)) }
+  return { target: nextTarget, changed, removed: [...target.keys()].filter(memberId => !members.has(memberId)) }
 }
 
 function ownedBy(memberId: string, { members, target, replaced }: TargetInput): TopicPartitions {
-  const own = target.get(memberId)
-  if (own !== undefined) return own
-  const before = replaced.get(memberId)
+  const memberTarget = target.get(memberId)
+  if (memberTarget !== undefined) return memberTarget
+  const previousMemberId = replaced.get(memberId)
   // If the old id is still a member, it keeps its target.
-  if (before === undefined || members.has(before)) return NO_PARTITIONS
-  return target.get(before) ?? NO_PARTITIONS
+  if (previousMemberId === undefined || members.has(previousMemberId)) return NO_PARTITIONS
+  return target.get(previousMemberId) ?? NO_PARTITIONS
 }

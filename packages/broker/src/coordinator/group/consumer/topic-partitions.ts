@@ -17,38 +17,39 @@ export function fromList(list: readonly TopicPartitionList[]): TopicPartitions {
 }
 
 export function toList(partitions: TopicPartitions): { topicId: string; partitions: readonly number[] }[] {
-  return [...partitions].map(([topicId, numbers]) => ({ topicId, partitions: numbers }))
+  return [...partitions].map(([topicId, partitionIds]) => ({ topicId, partitions: partitionIds }))
 }
 
 export function isSame(a: TopicPartitions, b: TopicPartitions): boolean {
   if (a.size !== b.size) return false
-  for (const [topicId, numbers] of a) {
-    const others = b.get(topicId)
-    if (others?.length !== numbers.length || numbers.some((number, i) => number !== others[i])) return false
+  for (const [topicId, partitionIds] of a) {
+    const otherIds = b.get(topicId)
+    if (otherIds?.length !== partitionIds.length || partitionIds.some((partition, i) => partition !== otherIds[i]))
+      return false
   }
   return true
 }
 
-/** Whether all of `part` is in `whole`. */
-export function includesAll(whole: TopicPartitions, part: TopicPartitions): boolean {
-  for (const [topicId, numbers] of part) {
-    const all = whole.get(topicId)
-    if (numbers.some(number => all?.includes(number) !== true)) return false
+/** Whether every partition of `subset` is in `superset`. */
+export function includesAll(superset: TopicPartitions, subset: TopicPartitions): boolean {
+  for (const [topicId, partitionIds] of subset) {
+    const supersetIds = superset.get(topicId)
+    if (partitionIds.some(partition => supersetIds?.includes(partition) !== true)) return false
   }
   return true
 }
 
 export function union(a: TopicPartitions, b: TopicPartitions): TopicPartitions {
   if (b.size === 0) return a
-  const all = new Map(a)
-  for (const [topicId, numbers] of b) {
-    const merged = new Set([...(all.get(topicId) ?? []), ...numbers])
-    all.set(
+  const partitionsByTopic = new Map(a)
+  for (const [topicId, partitionIds] of b) {
+    const mergedIds = new Set([...(partitionsByTopic.get(topicId) ?? []), ...partitionIds])
+    partitionsByTopic.set(
       topicId,
-      [...merged].sort((x, y) => x - y)
+      [...mergedIds].sort((x, y) => x - y)
     )
   }
-  return all
+  return partitionsByTopic
 }
 
 /** Converts the topic names of classic members to topic ids, and drops duplicate and unknown partitions. */
@@ -56,23 +57,25 @@ export function byTopicId(
   list: readonly NamedPartitions[],
   topics: Pick<MetadataImage, 'topicByName'>
 ): TopicPartitions {
-  const all = new Map<string, readonly number[]>()
+  const partitionsByTopic = new Map<string, readonly number[]>()
   for (const { topic: name, partitions } of list) {
     const topic = topics.topicByName(name)
     if (topic === undefined) continue
-    const numbers = new Set([...(all.get(topic.id) ?? []), ...partitions])
-    const existing = [...numbers].filter(number => topic.partitions[number] !== undefined).sort((a, b) => a - b)
-    if (existing.length > 0) all.set(topic.id, existing)
+    const partitionIds = new Set([...(partitionsByTopic.get(topic.id) ?? []), ...partitions])
+    const existingIds = [...partitionIds]
+      .filter(partition => topic.partitions[partition] !== undefined)
+      .sort((a, b) => a - b)
+    if (existingIds.length > 0) partitionsByTopic.set(topic.id, existingIds)
   }
-  return all
+  return partitionsByTopic
 }
 
 /** Converts topic ids to names, and drops deleted topics. */
 export function byTopicName(partitions: TopicPartitions, topics: Pick<MetadataImage, 'topicById'>): NamedPartitions[] {
   const list: NamedPartitions[] = []
-  for (const [topicId, numbers] of partitions) {
+  for (const [topicId, partitionIds] of partitions) {
     const topic = topics.topicById(topicId)?.name
-    if (topic !== undefined) list.push({ topic, partitions: numbers })
+    if (topic !== undefined) list.push({ topic, partitions: partitionIds })
   }
   return list
 }

@@ -110,10 +110,11 @@ export class OffsetMetadataManager {
     let expiredCount = 0
     let retainedCount = 0
     for (const [topic, partitions] of store.of(groupId)) {
-      const isNeeded = group.isSubscribedTo(topic)
+      const isSubscribed = group.isSubscribedTo(topic)
       for (const [partition, offset] of partitions) {
         // A tombstone would also delete the pending offset of an open transaction.
-        const isRetained = isNeeded || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        const isRetained =
+          isSubscribed || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
         if (isRetained) {
           retainedCount++
           continue

@@ -11,12 +11,12 @@ export interface CommittedOffset {
   readonly expireMs: number
 }
 
-type ByPartition = Map<number, CommittedOffset>
-type ByTopic = Map<string, ByPartition>
+type OffsetsByPartition = Map<number, CommittedOffset>
+type OffsetsByTopic = Map<string, OffsetsByPartition>
 
 /** The committed offsets of the groups of one shard. */
 export class OffsetStore {
-  readonly #groups = new Map<string, ByTopic>()
+  readonly #groups = new Map<string, OffsetsByTopic>()
   #count = 0
 
   get count(): number {
@@ -29,7 +29,7 @@ export class OffsetStore {
 
   /** The group's offsets by topic and partition. */
   of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
-    return this.#groups.get(groupId) ?? NONE
+    return this.#groups.get(groupId) ?? NO_OFFSETS
   }
 
   groupIds(): IterableIterator<string> {
@@ -55,7 +55,7 @@ export class OffsetStore {
   }
 }
 
-const NONE: ByTopic = new Map()
+const NO_OFFSETS: OffsetsByTopic = new Map()
 
 export interface GroupPartition {
   readonly group: string

@@ -9,9 +9,9 @@ import { Tombstones } from './tombstones.ts'
 
 /** The backoff after tombstones could not be written, for example on a full disk. */
 const RETRY_MS = 500
-const SWEEP = 'orphaned-offsets'
+const SWEEP_TIMER_KEY = 'orphaned-offsets'
 
-interface Orphan {
+interface OrphanedOffset {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
@@ -25,13 +25,13 @@ interface Orphan {
  */
 export class OrphanedOffsets {
   readonly #store: OffsetStore
-  readonly #pending: PendingOffsets
+  readonly #pendingOffsets: PendingOffsets
   readonly #timers: ShardTimers<GroupRecord>
-  #orphans: Orphan[] = []
+  #orphans: OrphanedOffset[] = []
 
-  constructor(store: OffsetStore, pending: PendingOffsets, timers: ShardTimers<GroupRecord>) {
+  constructor(store: OffsetStore, pendingOffsets: PendingOffsets, timers: ShardTimers<GroupRecord>) {
     this.#store = store
-    this.#pending = pending
+    this.#pendingOffsets = pendingOffsets
     this.#timers = timers
   }
 
@@ -42,7 +42,7 @@ export class OrphanedOffsets {
         for (const [partition, committed] of partitions) this.#orphans.push({ groupId, topic, partition, committed })
       }
     }
-    for (const record of this.#pending.open()) {
+    for (const record of this.#pendingOffsets.open()) {
       const { groupId, topic, partition } = record
       if (topics.has(topic)) this.#orphans.push({ groupId, topic, partition, committed: record })
     }
@@ -51,16 +51,18 @@ export class OrphanedOffsets {
 
   /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
   #sweep(): GroupResult {
-    const open = new Set<Orphan['committed']>(this.#orphans.length === 0 ? [] : this.#pending.open())
+    const pendingRecords = new Set<OrphanedOffset['committed']>(
+      this.#orphans.length === 0 ? [] : this.#pendingOffsets.open()
+    )
     this.#orphans = this.#orphans.filter(
       ({ groupId, topic, partition, committed }) =>
-        this.#store.get(groupId, topic, partition) === committed || open.has(committed)
+        this.#store.get(groupId, topic, partition) === committed || pendingRecords.has(committed)
     )
     if (this.#orphans.length === 0) return nothing()
     const tombstones = new Tombstones()
     const { records } = tombstones
     for (const { groupId, topic, partition } of this.#orphans) if (!tombstones.add(groupId, topic, partition)) break
-    this.#timers.set(SWEEP, this.#orphans.length > records.length ? 0 : RETRY_MS, () => this.#sweep())
+    this.#timers.set(SWEEP_TIMER_KEY, this.#orphans.length > records.length ? 0 : RETRY_MS, () => this.#sweep())
     return { records, response: undefined }
   }
 }

@@ -1,61 +1,61 @@
 // Keeps the offsets that open transactions will commit, until each transaction ends.
 import type { OffsetRecord } from '@streambus/protocol/group-records'
 
-interface Pending {
+interface PendingOffset {
   readonly record: OffsetRecord
-  /** Position in the log: of two commits the later one counts, whichever transaction ends first. */
+  /** The commit's position in the log. The later commit wins, regardless of which transaction ends first. */
   readonly order: number
 }
 
 /** Offsets of transactions that have not ended, by producer and then by group, topic and partition. */
 export class PendingOffsets {
-  readonly #byProducer = new Map<number, Map<string, Pending>>()
+  readonly #offsetsByProducer = new Map<number, Map<string, PendingOffset>>()
   /** For each key, the log order of the last change that took effect while transactions were open. */
-  readonly #settled = new Map<string, number>()
+  readonly #appliedOrderByKey = new Map<string, number>()
   #order = 0
 
   add(producerId: number, record: OffsetRecord): void {
-    let pending = this.#byProducer.get(producerId)
-    if (pending === undefined) this.#byProducer.set(producerId, (pending = new Map()))
-    pending.set(keyOf(record), { record, order: ++this.#order })
+    let pendingOffsets = this.#offsetsByProducer.get(producerId)
+    if (pendingOffsets === undefined) this.#offsetsByProducer.set(producerId, (pendingOffsets = new Map()))
+    pendingOffsets.set(keyOf(record), { record, order: ++this.#order })
   }
 
   /** Notes a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
   supersede(record: OffsetRecord): void {
-    if (this.#byProducer.size > 0) this.#settled.set(keyOf(record), ++this.#order)
+    if (this.#offsetsByProducer.size > 0) this.#appliedOrderByKey.set(keyOf(record), ++this.#order)
   }
 
   /** The producer's transaction has ended. Returns the offsets that take effect now, in their order. */
   end(producerId: number, isCommit: boolean): OffsetRecord[] {
-    const pending = this.#byProducer.get(producerId)
-    if (pending === undefined) return []
-    this.#byProducer.delete(producerId)
+    const pendingOffsets = this.#offsetsByProducer.get(producerId)
+    if (pendingOffsets === undefined) return []
+    this.#offsetsByProducer.delete(producerId)
     const records: OffsetRecord[] = []
-    for (const [key, { record, order }] of pending) {
+    for (const [key, { record, order }] of pendingOffsets) {
       if (!isCommit || this.#isSuperseded(key, order)) continue
-      this.#settled.set(key, order)
+      this.#appliedOrderByKey.set(key, order)
       records.push(record)
     }
-    if (this.#byProducer.size === 0) this.#settled.clear()
+    if (this.#offsetsByProducer.size === 0) this.#appliedOrderByKey.clear()
     return records
   }
 
   /** The pending offsets that take effect if their transactions commit. */
   *open(): Generator<OffsetRecord, void> {
-    for (const pending of this.#byProducer.values()) {
-      for (const [key, { record, order }] of pending) if (!this.#isSuperseded(key, order)) yield record
+    for (const pendingOffsets of this.#offsetsByProducer.values()) {
+      for (const [key, { record, order }] of pendingOffsets) if (!this.#isSuperseded(key, order)) yield record
     }
   }
 
   has(groupId: string, topic: string, partition: number): boolean {
-    if (this.#byProducer.size === 0) return false
+    if (this.#offsetsByProducer.size === 0) return false
     const key = keyOf({ groupId, topic, partition })
-    for (const pending of this.#byProducer.values()) if (pending.has(key)) return true
+    for (const pendingOffsets of this.#offsetsByProducer.values()) if (pendingOffsets.has(key)) return true
     return false
   }
 
   #isSuperseded(key: string, order: number): boolean {
-    return order < (this.#settled.get(key) ?? 0)
+    return order < (this.#appliedOrderByKey.get(key) ?? 0)
   }
 }
 

@@ -5,8 +5,8 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 const COUNT_MAX = 1_000
 const BYTES_MAX = 128 * 1024
 /** Upper bounds for a tombstone's fixed overhead, and for the UTF-8 bytes per UTF-16 unit of its names. */
-const FRAME_BYTES = 32
-const UNIT_BYTES = 3
+const OVERHEAD_BYTES = 32
+const BYTES_PER_CODE_UNIT = 3
 
 export class Tombstones {
   readonly records: GroupRecord[] = []
@@ -19,7 +19,7 @@ export class Tombstones {
 
   /** Like `add`. `topic`: the name or id in the record's key. */
   addRecord(record: GroupRecord, topic: string): boolean {
-    const bytes = this.#bytes + FRAME_BYTES + (record.groupId.length + topic.length) * UNIT_BYTES
+    const bytes = this.#bytes + OVERHEAD_BYTES + (record.groupId.length + topic.length) * BYTES_PER_CODE_UNIT
     if (this.records.length > 0 && (this.records.length >= COUNT_MAX || bytes > BYTES_MAX)) return false
     this.#bytes = bytes
     this.records.push(record)

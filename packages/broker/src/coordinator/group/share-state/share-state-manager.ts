@@ -9,10 +9,10 @@ import type { Group, GroupResult } from '../group.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
 
-/** A load's response ends with the page that reaches this size. */
+/** The size limit of a load response. The page of in-flight records that reaches the limit is the last page. */
 const LOAD_BYTES_MAX = 256 * 1024
 const PAGE_FRAME_BYTES = 16
-const SWEEP = 'obsolete-share-state'
+const SWEEP_TIMER_KEY = 'obsolete-share-state'
 
 export interface ShareStateManagerOptions {
   readonly store: ShareStateStore
@@ -45,7 +45,7 @@ export class ShareStateManager {
       throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
     }
     if (state.ownerId === ownerId) return respondIfLeader(this.#read(state, fromSlot))
-    if (fromSlot > 0) throw fenced()
+    if (fromSlot > 0) throw fencedError()
     if (state.ownerId === null) {
       const { records } = firstBatch(this.#pageTombstones(state))
       if (records.length > 0) return { records, response: null }
@@ -55,8 +55,8 @@ export class ShareStateManager {
 
   write(write: ShareWrite): GroupResult {
     const state = this.#options.store.get(write)
-    // An owner has one write in flight, so after a gap its state differs from the stored one.
-    if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
+    // A partition leader has only one write in flight, so a sequence gap means that its state has diverged.
+    if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fencedError()
     // A repeated write also appends, because the commit proves to the leader that it is not fenced.
     if (write.sequence <= state.sequence) return { records: [progressRecord(state)], response: undefined }
     return {
@@ -71,17 +71,17 @@ export class ShareStateManager {
    */
   initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
     const { groupId } = group
-    const known = this.#options.store.topicsOf(groupId).get(topic.id)
-    const missing = [...topic.partitions.keys()].filter(partition => known?.has(partition) !== true)
-    if (missing.length === 0) return []
-    const offset = known !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
-    return missing.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
+    const existingStates = this.#options.store.topicsOf(groupId).get(topic.id)
+    const missingPartitions = [...topic.partitions.keys()].filter(partition => existingStates?.has(partition) !== true)
+    if (missingPartitions.length === 0) return []
+    const offset = existingStates !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
+    return missingPartitions.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
   }
 
   /** Returns the records that set new start offsets and discard the in-flight records. */
-  reset(group: SubscribingGroup, starts: readonly StartOffsets[]): ShareProgressRecord[] {
+  reset(group: SubscribingGroup, startOffsets: readonly StartOffsets[]): ShareProgressRecord[] {
     const { groupId } = group
-    const records = starts.flatMap(({ topic, offsets }) => [
+    const records = startOffsets.flatMap(({ topic, offsets }) => [
       // Left without state, the topic's other partitions would later count as added, and start at 0.
       ...this.initialize(group, topic).filter(({ partition }) => !offsets.has(partition)),
       ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
@@ -92,13 +92,13 @@ export class ShareStateManager {
 
   deleteTopics(groupId: string, topicIds: readonly string[]): GroupResult<ReadonlySet<string>> {
     const topics = this.#options.store.topicsOf(groupId)
-    const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
-    const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))
+    const existingTopicIds = new Set(topicIds.filter(topicId => topics.has(topicId)))
+    const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => existingTopicIds.has(topicId))
     this.sweepSoon()
     return {
       records: states.map(progressTombstone),
-      response: found,
-      ...(found.size === 0 && { confirmsLeadership: true })
+      response: existingTopicIds,
+      ...(existingTopicIds.size === 0 && { confirmsLeadership: true })
     }
   }
 
@@ -111,8 +111,8 @@ export class ShareStateManager {
 
   /** Deletes the state of deleted topics and the obsolete pages, one batch per turn of the event loop. */
   sweepSoon(): void {
-    this.#options.timers.set(SWEEP, 0, () => {
-      const { records } = firstBatch(this.#obsolete())
+    this.#options.timers.set(SWEEP_TIMER_KEY, 0, () => {
+      const { records } = firstBatch(this.#obsoleteTombstones())
       if (records.length === 0) return nothing()
       this.sweepSoon()
       return { records, response: undefined }
@@ -120,14 +120,14 @@ export class ShareStateManager {
   }
 
   sweepIfNeeded(): void {
-    if (this.#obsolete().next().done !== true) this.sweepSoon()
+    if (this.#obsoleteTombstones().next().done !== true) this.sweepSoon()
   }
 
-  *#obsolete(): Generator<ShareProgressRecord | SharePageRecord> {
+  *#obsoleteTombstones(): Generator<ShareProgressRecord | SharePageRecord> {
     const { store, topics } = this.#options
     for (const groupId of store.groupIds()) {
       for (const [topicId, partitions] of store.topicsOf(groupId)) {
-        // A topic that is only unknown may be newer than this broker's metadata.
+        // Only deleted topics count: an unknown topic may be newer than this broker's metadata.
         if (topics.wasDeleted(topicId)) yield* Array.from(partitions.values(), progressTombstone)
       }
     }
@@ -140,13 +140,13 @@ export class ShareStateManager {
 
   #read(state: SharePartitionState, fromSlot: number): ShareLoaded {
     const { progress } = state
-    const bySlot = this.#options.store.pagesOf(state)
-    const slots = Int32Array.from(bySlot.keys()).filter(slot => slot >= fromSlot)
+    const pagesBySlot = this.#options.store.pagesOf(state)
+    const slots = Int32Array.from(pagesBySlot.keys()).filter(slot => slot >= fromSlot)
     const pages: SharePage[] = []
     let sizeBytes = 0
     for (const slot of slots.sort()) {
       if (sizeBytes >= LOAD_BYTES_MAX) return { progress, pages, nextSlot: slot }
-      const bytes = bySlot.get(slot) as Uint8Array
+      const bytes = pagesBySlot.get(slot) as Uint8Array
       pages.push({ slot, bytes })
       sizeBytes += PAGE_FRAME_BYTES + bytes.length
     }
@@ -154,7 +154,7 @@ export class ShareStateManager {
   }
 }
 
-function fenced(): CoordinatorError {
+function fencedError(): CoordinatorError {
   return new CoordinatorError('FENCED_STATE_EPOCH', 'the share state has another owner, or was reset or deleted')
 }
 
@@ -182,12 +182,12 @@ function pageRecord(id: SharePartitionId, { slot, bytes }: SharePage): SharePage
 }
 
 /** The first tombstones that fit in one batch. */
-function firstBatch(all: Iterable<ShareProgressRecord | SharePageRecord>): {
+function firstBatch(candidates: Iterable<ShareProgressRecord | SharePageRecord>): {
   readonly records: readonly GroupRecord[]
   readonly hasMore: boolean
 } {
   const tombstones = new Tombstones()
   const { records } = tombstones
-  for (const record of all) if (!tombstones.addRecord(record, record.topicId)) return { records, hasMore: true }
+  for (const record of candidates) if (!tombstones.addRecord(record, record.topicId)) return { records, hasMore: true }
   return { records, hasMore: false }
 }

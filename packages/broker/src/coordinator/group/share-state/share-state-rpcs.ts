@@ -13,13 +13,13 @@ export function shareStateHandlers(
 ): RpcHandlers<'loadShareState' | 'writeShareStates'> {
   const load = async (request: ShareLoad): Promise<ShareLoaded> => {
     const { groupId, topicId, partition, leaderEpoch } = request
-    const loaded = await runtime.execute(groupId, ({ share }) => {
+    const loadedState = await runtime.execute(groupId, ({ share }) => {
       share.existing(groupId)
       const knownEpoch = image.topicById(topicId)?.partitions[partition]?.leaderEpoch ?? -1
       if (leaderEpoch >= knownEpoch) return share.states.load(request)
       throw new CoordinatorError('FENCED_LEADER_EPOCH', `the leader epoch is ${knownEpoch}, not ${leaderEpoch}`)
     })
-    return loaded ?? load(request)
+    return loadedState ?? load(request)
   }
   const write = (request: ShareWrite): Promise<ErrorName> =>
     runtime.execute(request.groupId, ({ share }) => share.states.write(request)).then(() => 'NONE', errorNameOf)

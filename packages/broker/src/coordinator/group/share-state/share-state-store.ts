@@ -12,7 +12,7 @@ export interface SharePartitionState extends SharePartitionId {
 
 type Partitions = Map<number, SharePartitionState>
 
-const NONE: ReadonlyMap<never, never> = new Map<never, never>()
+const EMPTY_MAP: ReadonlyMap<never, never> = new Map<never, never>()
 
 /**
  * A page stores up to 64 in-flight records, and is valid only while its share partition has an owner. So one record
@@ -29,7 +29,7 @@ export class ShareStateStore {
 
   /** The group's share partitions by topic id and partition. */
   topicsOf(groupId: string): ReadonlyMap<string, ReadonlyMap<number, SharePartitionState>> {
-    return this.#states.get(groupId) ?? NONE
+    return this.#states.get(groupId) ?? EMPTY_MAP
   }
 
   *partitionsOf(groupId: string): Generator<SharePartitionState> {
@@ -42,7 +42,7 @@ export class ShareStateStore {
 
   /** The share partition's pages by slot number, including obsolete ones. */
   pagesOf(id: SharePartitionId): ReadonlyMap<number, Uint8Array> {
-    return this.#pages.get(keyOf(id))?.bySlot ?? NONE
+    return this.#pages.get(keyOf(id))?.bySlot ?? EMPTY_MAP
   }
 
   *withObsoletePages(): Generator<SharePartitionId> {

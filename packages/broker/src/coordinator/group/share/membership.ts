@@ -13,10 +13,10 @@ import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } 
 
 export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
-/** While a subscribed topic is missing, the heartbeat interval grows from the first to the second value. */
+/** While a subscribed topic is missing, the heartbeat interval grows from `min` to `max`. */
 const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
 /** Kafka's member state: a share member has nothing to revoke or to wait for. */
-const STABLE = 0
+const STABLE_STATE = 0
 
 export type ShareHeartbeat = Pick<
   ConsumerHeartbeat,
@@ -37,7 +37,7 @@ export class Membership {
 
   /** After a coordinator failover, every member gets a full session timeout. */
   loaded({ groupId, members }: ShareGroup): void {
-    for (const memberId of members.keys()) this.#touch(groupId, memberId)
+    for (const memberId of members.keys()) this.#restartSessionTimeout(groupId, memberId)
   }
 
   /** `group` may be new and not stored yet. */
@@ -49,38 +49,40 @@ export class Membership {
       return { ...this.#remove(group, group.memberFor(memberId), 'left'), response }
     }
     const settings = this.#options.shareSettings(groupId)
-    const before = validateMember(group, request, settings.membersMax)
-    const names = request.subscribedTopics ? [...new Set(request.subscribedTopics)].sort() : before?.subscribedTopics
-    const subscribed = names ?? []
-    const topics = subscribed.flatMap(name => this.#options.topics.topicByName(name) ?? [])
-    const metadataRecord = memberRecord(groupId, before, { ...request, subscribedTopics: subscribed })
-    const isCurrent = before !== undefined && metadataRecord === null && isAssigned(before, topics)
+    const existingMember = validateMember(group, request, settings.membersMax)
+    const names = request.subscribedTopics
+      ? [...new Set(request.subscribedTopics)].sort()
+      : existingMember?.subscribedTopics
+    const topicNames = names ?? []
+    const topics = topicNames.flatMap(name => this.#options.topics.topicByName(name) ?? [])
+    const metadataRecord = memberRecord(groupId, existingMember, { ...request, subscribedTopics: topicNames })
+    const isCurrent = existingMember !== undefined && metadataRecord === null && isAssigned(existingMember, topics)
     const assigned = isCurrent
-      ? before.assigned
+      ? existingMember.assigned
       : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
-    const epoch = isCurrent ? before.memberEpoch : group.epoch + 1
-    const waitedMs = before === undefined || metadataRecord !== null ? 0 : nowMs - before.subscribedMs
-    const intervalMs = topics.length < subscribed.length ? missingTopicIntervalMs(waitedMs) : Infinity
+    const epoch = isCurrent ? existingMember.memberEpoch : group.epoch + 1
+    const waitedMs = existingMember === undefined || metadataRecord !== null ? 0 : nowMs - existingMember.subscribedMs
+    const intervalMs = topics.length < topicNames.length ? missingTopicIntervalMs(waitedMs) : Infinity
     const response = {
       memberId,
       memberEpoch: epoch,
       heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
       assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? assigned : null
     }
-    this.#touch(groupId, memberId, settings)
+    this.#restartSessionTimeout(groupId, memberId, settings)
     if (isCurrent) return { records: [], response }
 
     const assignedPartitions = toList(assigned)
-    const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE, assignedPartitions }
+    const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE_STATE, assignedPartitions }
     const records: GroupRecord[] = [
       nextEpochRecord(group),
       ...(metadataRecord === null ? [] : [metadataRecord]),
       { kind: 'share-assignment', groupId, memberId, value },
       ...topics.flatMap(topic => this.#options.states.initialize(group, topic))
     ]
-    const joined = { memberId, instanceId: null, clientId: request.clientId }
+    const joinedMember = { memberId, instanceId: null, clientId: request.clientId }
     const committed = (): void => {
-      if (before === undefined) this.#options.probe.member(groupId, 'joined', joined)
+      if (existingMember === undefined) this.#options.probe.member(groupId, 'joined', joinedMember)
     }
     return { records, response, committed }
   }
@@ -93,11 +95,15 @@ export class Membership {
       records: [...memberTombstones(groupId, member.memberId), nextEpochRecord(group)],
       response: undefined,
       committed: () => probe.member(groupId, event, member),
-      failed: () => this.#touch(groupId, member.memberId)
+      failed: () => this.#restartSessionTimeout(groupId, member.memberId)
     }
   }
 
-  #touch(groupId: string, memberId: string, { sessionTimeoutMs } = this.#options.shareSettings(groupId)): void {
+  #restartSessionTimeout(
+    groupId: string,
+    memberId: string,
+    { sessionTimeoutMs } = this.#options.shareSettings(groupId)
+  ): void {
     this.#options.timers.set(sessionKey(groupId, memberId), sessionTimeoutMs, () => {
       const group = this.#options.find(groupId)
       const member = group?.members.get(memberId)
@@ -108,14 +114,14 @@ export class Membership {
 
 /** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkShareHeartbeat({ memberId, memberEpoch, rackId, subscribedTopics }: ShareHeartbeat): void {
-  const invalid = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
+  const invalidRequest = (message: string) => new CoordinatorError('INVALID_REQUEST', message)
   if (memberId.trim() === '' || memberId.length > MEMBER_ID_LENGTH_MAX) {
-    throw invalid(`a member id has 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
+    throw invalidRequest(`a member id has 1 to ${MEMBER_ID_LENGTH_MAX} characters`)
   }
-  if (rackId?.trim() === '') throw invalid('the rack id is blank: set client.rack to a name, or unset it')
-  if (memberEpoch < LEAVE_EPOCH) throw invalid(`member epoch ${memberEpoch} is out of range`)
+  if (rackId?.trim() === '') throw invalidRequest('the rack id is blank: set client.rack to a name, or unset it')
+  if (memberEpoch < LEAVE_EPOCH) throw invalidRequest(`member epoch ${memberEpoch} is out of range`)
   if (memberEpoch !== JOIN_EPOCH || (subscribedTopics?.length ?? 0) > 0) return
-  throw invalid('a joining member must subscribe to at least one topic')
+  throw invalidRequest('a joining member must subscribe to at least one topic')
 }
 
 /** Returns the sender of a heartbeat, or undefined for a new member. */
@@ -135,17 +141,17 @@ function validateMember(group: ShareGroup, request: ShareHeartbeat, membersMax: 
 /** Null if the heartbeat changes nothing in the member's record. */
 function memberRecord(
   groupId: string,
-  before: ShareMember | undefined,
+  existingMember: ShareMember | undefined,
   request: ShareHeartbeat & Pick<ShareMember, 'subscribedTopics'>
 ): GroupRecord | null {
   const { memberId, clientId, clientHost, subscribedTopics } = request
-  const rackId = request.rackId ?? before?.rackId ?? null
+  const rackId = request.rackId ?? existingMember?.rackId ?? null
   const isSame =
-    before?.clientId === clientId &&
-    before.clientHost === clientHost &&
-    before.rackId === rackId &&
-    before.subscribedTopics.length === subscribedTopics.length &&
-    before.subscribedTopics.every((name, at) => name === subscribedTopics[at])
+    existingMember?.clientId === clientId &&
+    existingMember.clientHost === clientHost &&
+    existingMember.rackId === rackId &&
+    existingMember.subscribedTopics.length === subscribedTopics.length &&
+    existingMember.subscribedTopics.every((name, at) => name === subscribedTopics[at])
   const value = { rackId, clientId, clientHost, subscribedTopicNames: subscribedTopics }
   return isSame ? null : { kind: 'share-member', groupId, memberId, value }
 }
@@ -155,7 +161,7 @@ function isAssigned({ assigned }: ShareMember, topics: readonly TopicImage[]): b
   return topics.every(({ id, partitions }) => assigned.get(id)?.length === partitions.length)
 }
 
-/** A topic that the client auto-creates appears within moments; a misspelled one must not cause a flood. */
+/** Backs off, because an auto-created topic appears quickly, but a misspelled name must not cause a heartbeat flood. */
 function missingTopicIntervalMs(waitedMs: number): number {
   const { min, max } = MISSING_TOPIC_INTERVAL_MS
   return Math.min(max, Math.max(min, Math.floor(waitedMs / 4)))

@@ -13,10 +13,10 @@ import type { StartOffsets } from '../share-state/share-state-manager.ts'
 import type { ShareHeartbeat } from './membership.ts'
 import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
 
-const LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
+const REQUIRED_LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
 const VERSION_TOO_LOW =
-  `Share groups need metadata.version ${LEVEL}. ` +
-  `Upgrade every broker, then run: streambus feature set metadata.version=${LEVEL}`
+  `Share groups need metadata.version ${REQUIRED_LEVEL}. ` +
+  `Upgrade every broker, then run: streambus feature set metadata.version=${REQUIRED_LEVEL}`
 const TOO_MANY_PARTITIONS =
   'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
   'Name fewer topics at once, or raise max.message.bytes of that topic.'
@@ -31,7 +31,7 @@ export class ShareCoordinator {
     this.#image = image
   }
 
-  /** The member joins, stays or leaves. */
+  /** Handles ShareGroupHeartbeat, with which a member joins, stays in or leaves the group. */
   heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
     return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
   }
@@ -48,8 +48,8 @@ export class ShareCoordinator {
     })
   }
 
-  alterOffsets(groupId: string, starts: readonly StartOffsets[]): Promise<void> {
-    return this.#execute(groupId, shard => shard.alterOffsets(groupId, starts))
+  alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): Promise<void> {
+    return this.#execute(groupId, shard => shard.alterOffsets(groupId, startOffsets))
   }
 
   /** Resolves with the topics that had state. */

@@ -24,7 +24,7 @@ export interface ShareMember {
   /** The wall time at which the subscription was written. */
   readonly subscribedMs: number
   readonly memberEpoch: number
-  /** Still accepted, because the response with `memberEpoch` may have been lost. */
+  /** The previous member epoch. It is still accepted, because the response with `memberEpoch` may have been lost. */
   readonly previousEpoch: number
   readonly assigned: TopicPartitions
 }
@@ -58,7 +58,7 @@ export class ShareGroup implements Group {
     this.#states = states
   }
 
-  /** Rises when a member joins, leaves, or gets another subscription or assignment. */
+  /** The group epoch, which is bumped when a member joins or leaves, or its subscription or assignment changes. */
   get epoch(): number {
     return this.#epoch
   }

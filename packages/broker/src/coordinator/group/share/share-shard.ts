@@ -16,7 +16,6 @@ export interface ShareShardOptions extends GroupContext {
   readonly groups: Pick<Map<string, Group>, 'get' | 'set' | 'delete' | 'values'>
 }
 
-/** A share group at one moment. */
 export interface ShareGroupSnapshot {
   readonly groupId: string
   readonly state: 'Empty' | 'Stable'
@@ -87,16 +86,16 @@ export class ShareShard {
 
   heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkShareHeartbeat(request)
-    const group = request.memberEpoch === JOIN_EPOCH ? this.#existingOrNew(groupId) : this.existing(groupId)
+    const group = request.memberEpoch === JOIN_EPOCH ? this.#findOrCreate(groupId) : this.existing(groupId)
     return this.#membership.heartbeat(group, request, nowMs)
   }
 
   /** Creates the group if needed. */
-  alterOffsets(groupId: string, starts: readonly StartOffsets[]): GroupResult {
-    const group = this.#existingOrNew(groupId)
+  alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): GroupResult {
+    const group = this.#findOrCreate(groupId)
     group.checkDeletion()
-    if (starts.length === 0) return nothing()
-    const records = this.states.reset(group, starts)
+    if (startOffsets.length === 0) return nothing()
+    const records = this.states.reset(group, startOffsets)
     return { records: [nextEpochRecord(group), ...records], response: undefined }
   }
 
@@ -107,7 +106,7 @@ export class ShareShard {
   }
 
   /** A new group exists once its first record is written. */
-  #existingOrNew(groupId: string): ShareGroup {
+  #findOrCreate(groupId: string): ShareGroup {
     return this.#options.groups.get(groupId) ? this.existing(groupId) : new ShareGroup(groupId, this.store)
   }
 }
