@@ -27,7 +27,7 @@ export type AdminPort =
 
 const CLIENT_ID = 'streambus-cli'
 /** Timeout for reading the broker's `admin.listener`. */
-const LIMIT_MS = 5_000
+const LOOKUP_TIMEOUT_MS = 5_000
 const SETTING = 'admin.listener'
 const DENIED = Symbol('denied')
 
@@ -43,9 +43,9 @@ async function locate({ options, io }: AdminPortLookup): Promise<AdminPort> {
   if (admin !== undefined && /^\s*none\s*$/i.test(admin)) {
     return { address: null, missing: 'is skipped (--admin none)', isOnPurpose: true }
   }
-  if (admin !== undefined) return found(adminAddress(admin, "HOST:PORT or 'none'"))
+  if (admin !== undefined) return availablePort(adminAddress(admin, "HOST:PORT or 'none'"))
   const addresses = bootstrapAddresses(bootstrap)
-  const limitMs = Math.min(timeout, LIMIT_MS)
+  const limitMs = Math.min(timeout, LOOKUP_TIMEOUT_MS)
   for (const address of addresses) {
     const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs, security: options.security ?? null }
     const connection = await Connection.open({ address, clientId: CLIENT_ID, clock: io.clock, ...limits }).catch(
@@ -59,7 +59,7 @@ async function locate({ options, io }: AdminPortLookup): Promise<AdminPort> {
       connection.destroy()
     }
   }
-  return found({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
+  return availablePort({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
 }
 
 /** Like `findAdminPort`, for commands that require the port. Throws UnreachableError. */
@@ -70,12 +70,12 @@ export async function requireAdminPort(call: AdminPortLookup): Promise<AdminAddr
   throw new UnreachableError(`the admin port ${port.missing}; this command requires one: set it with --admin HOST:PORT`)
 }
 
-function found(address: AdminAddress): AdminPort {
+function availablePort(address: AdminAddress): AdminPort {
   return { address, missing: null }
 }
 
-function missing(why: string): AdminPort {
-  return { address: null, missing: why, isOnPurpose: false }
+function unavailablePort(reason: string): AdminPort {
+  return { address: null, missing: reason, isOnPurpose: false }
 }
 
 /** The connected broker's `admin.listener`; null if it has no such setting, DENIED if the ACLs hide it. */
@@ -91,40 +91,45 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
 }
 
 /** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
-async function reachableAdminPort(reached: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
+async function reachableAdminPort(brokerAddress: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
   if (listener === DENIED) {
-    return missing(`is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`)
+    return unavailablePort(
+      `is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`
+    )
   }
-  if (listener === null) return missing('is unknown: the broker reports none (Apache Kafka has no admin port)')
-  if (listener === '' || listener === 'none') return missing(`is disabled (${SETTING}=none)`)
+  if (listener === null) return unavailablePort('is unknown: the broker reports none (Apache Kafka has no admin port)')
+  if (listener === '' || listener === 'none') return unavailablePort(`is disabled (${SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []
   const isTls = /^https/i.test(protocol)
-  if (Number(port) === 0) return missing("is an ephemeral port; see the broker's startup log")
-  const own = { host, port: Number(port), isTls }
-  if (!isLoopback(host) || isLoopback(reached.host)) return found({ ...own, host: reached.host })
-  if (await isThisMachine(reached.host)) return found(own)
-  return missing(`listens on loopback only (${SETTING}=${listener})`)
+  if (Number(port) === 0) return unavailablePort("is an ephemeral port; see the broker's startup log")
+  const listenerAddress = { host, port: Number(port), isTls }
+  if (!isLoopback(host) || isLoopback(brokerAddress.host))
+    return availablePort({ ...listenerAddress, host: brokerAddress.host })
+  if (await isThisMachine(brokerAddress.host)) return availablePort(listenerAddress)
+  return unavailablePort(`listens on loopback only (${SETTING}=${listener})`)
 }
 
 async function isThisMachine(host: string): Promise<boolean> {
-  const own = new Set(Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address)))
+  const localAddresses = new Set(
+    Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address))
+  )
   const addresses = await lookup(host, { all: true }).catch(() => [])
-  return addresses.some(({ address }) => own.has(address))
+  return addresses.some(({ address }) => localAddresses.has(address))
 }
 
 const ADMIN_PORT = 8080
 
 /** The path of a URL copied from a browser, such as http://127.0.0.1:8080/metrics. */
-const PAGE = /(?<=^https?:\/\/[^/?#]+)\/.*$/i
+const URL_PATH = /(?<=^https?:\/\/[^/?#]+)\/.*$/i
 
 /** Parses the value of --admin. Throws UsageError. */
-export function adminAddress(text: string, allowed = 'HOST:PORT'): AdminAddress {
-  const plain = text.trim().replace(PAGE, '')
+export function adminAddress(text: string, expectedFormat = 'HOST:PORT'): AdminAddress {
+  const addressText = text.trim().replace(URL_PATH, '')
   try {
-    const [address] = parseBootstrap(plain.replace(/^https:\/\//i, ''), ADMIN_PORT)
-    if (address !== undefined) return /^https:/i.test(plain) ? { ...address, isTls: true } : address
+    const [address] = parseBootstrap(addressText.replace(/^https:\/\//i, ''), ADMIN_PORT)
+    if (address !== undefined) return /^https:/i.test(addressText) ? { ...address, isTls: true } : address
   } catch (error) {
-    throw new UsageError(`--admin: ${(error as Error).message}; expected ${allowed}`)
+    throw new UsageError(`--admin: ${(error as Error).message}; expected ${expectedFormat}`)
   }
-  throw new UsageError(`--admin is '${text}'; expected ${allowed}, such as 127.0.0.1:${ADMIN_PORT}`)
+  throw new UsageError(`--admin is '${text}'; expected ${expectedFormat}, such as 127.0.0.1:${ADMIN_PORT}`)
 }

@@ -15,7 +15,7 @@ export interface ClientSettings {
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 
-type Get = (...names: readonly string[]) => string
+type GetSetting = (...names: readonly string[]) => string
 
 /**
  * `pairs` (`-X key=value`) override the file. Both Java and librdkafka names are accepted; settings unrelated to
@@ -27,7 +27,8 @@ export async function readClientSettings(file: string | undefined, pairs: readon
   for (const { name, text: value } of readProperties(file ?? '', text)) values.set(name, value)
   for (const { name, value } of parsePairs(pairs, '-X')) values.set(name.trim(), value)
   const identification = values.get('ssl.endpoint.identification.algorithm')?.trim().toLowerCase()
-  const get: Get = (...names) => names.map(name => values.get(name)?.trim() ?? '').find(value => value !== '') ?? ''
+  const get: GetSetting = (...names) =>
+    names.map(name => values.get(name)?.trim() ?? '').find(value => value !== '') ?? ''
   const login = loginOf(get)
   const protocol = get('security.protocol').toUpperCase() || (login === null ? 'PLAINTEXT' : 'SASL_PLAINTEXT')
   if (!PROTOCOLS.includes(protocol)) {
@@ -45,7 +46,7 @@ export async function readClientSettings(file: string | undefined, pairs: readon
   }
 }
 
-function loginOf(get: Get): ClientLogin | null {
+function loginOf(get: GetSetting): ClientLogin | null {
   const name = get('sasl.mechanism', 'sasl.mechanisms').toUpperCase()
   if (name === '') return null
   const mechanism = MECHANISMS.find(each => each === name)
@@ -70,7 +71,7 @@ function jaasOptions(text: string): ReadonlyMap<string, string> {
   return entry.options
 }
 
-async function tlsOf(get: Get, checksHostName: boolean): Promise<ClientTls> {
+async function tlsOf(get: GetSetting, checksHostName: boolean): Promise<ClientTls> {
   const ca = await trustAnchorsOf(get)
   return {
     ...(ca === '' ? {} : { ca }),
@@ -80,10 +81,10 @@ async function tlsOf(get: Get, checksHostName: boolean): Promise<ClientTls> {
   }
 }
 
-async function trustAnchorsOf(get: Get): Promise<string> {
-  const inline = get('ssl.ca.pem', 'ssl.truststore.certificates')
+async function trustAnchorsOf(get: GetSetting): Promise<string> {
+  const inlinePem = get('ssl.ca.pem', 'ssl.truststore.certificates')
   const name = ['ssl.ca.location', 'ssl.truststore.location'].find(each => get(each) !== '')
-  if (inline !== '' || name === undefined) return reflowed(inline)
+  if (inlinePem !== '' || name === undefined) return reflowPem(inlinePem)
   const path = get(name)
   if (isPem(name, path)) return fileText(name, path)
   const anchors = await inKeystore(
@@ -94,7 +95,7 @@ async function trustAnchorsOf(get: Get): Promise<string> {
   return anchors.join('')
 }
 
-async function identityOf(get: Get): Promise<Pick<ClientTls, 'cert' | 'key' | 'passphrase'>> {
+async function identityOf(get: GetSetting): Promise<Pick<ClientTls, 'cert' | 'key' | 'passphrase'>> {
   const name = 'ssl.keystore.location'
   const path = get(name)
   const passphrase = get('ssl.key.password', 'ssl.keystore.password')
@@ -121,16 +122,16 @@ async function inKeystore<T>(
   }
 }
 
-function pemOf(get: Get, texts: readonly string[], paths: readonly string[]): string {
+function pemOf(get: GetSetting, texts: readonly string[], paths: readonly string[]): string {
   const text = get(...texts)
   const name = paths.find(each => get(each) !== '')
-  if (text !== '' || name === undefined) return reflowed(text)
+  if (text !== '' || name === undefined) return reflowPem(text)
   if (!isPem(name, get(name))) throw new UsageError(`${name} ${get(name)} is not a PEM file`)
   return fileText(name, get(name))
 }
 
 /** PEM text in a properties file is often one long line. */
-function reflowed(pem: string): string {
+function reflowPem(pem: string): string {
   return pem.replaceAll(/\s*(-----(?:BEGIN|END) [A-Z0-9 ]+-----)\s*/g, '\n$1\n')
 }
 
@@ -143,7 +144,7 @@ function fileText(name: string, path: string): string {
   try {
     return decodeText(bytes)
   } catch {
-    // Java's encoding of properties files.
+    // Fall back to ISO 8859-1, Java's encoding of properties files.
     return bytes.toString('latin1')
   }
 }

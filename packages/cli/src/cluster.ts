@@ -84,19 +84,19 @@ const CHECK_INTERVAL_MS = 1_000
  * is slow. It is not checked up front, because DescribeQuorum needs a permission that the command itself may not need.
  */
 export async function withController<T>(call: Call, run: (cluster: ClusterClient) => Promise<T>): Promise<T> {
-  const lost = Promise.withResolvers<never>()
+  const quorumLoss = Promise.withResolvers<never>()
   let client: ClusterClient | undefined
   let timer: Timer | undefined
-  let isOver = false
+  let isFinished = false
   const schedule = (): void => {
     timer = call.io.clock.after(CHECK_INTERVAL_MS, () => void check())
   }
   const check = async (): Promise<void> => {
     const error = await findQuorumError(call)
-    if (isOver || error === 'unknown') return
+    if (isFinished || error === 'unknown') return
     if (error === null) return schedule()
     error.message += '; a change that was already sent may still be applied when the quorum returns'
-    lost.reject(error)
+    quorumLoss.reject(error)
   }
   schedule()
   try {
@@ -104,9 +104,9 @@ export async function withController<T>(call: Call, run: (cluster: ClusterClient
       client = cluster
       return run(cluster)
     }
-    return await Promise.race([withCluster(call, start, () => isOver), lost.promise])
+    return await Promise.race([withCluster(call, start, () => isFinished), quorumLoss.promise])
   } finally {
-    isOver = true
+    isFinished = true
     timer?.cancel()
     void client?.destroy()
   }
@@ -122,7 +122,7 @@ export function retryReporter(call: Call, rejectionText: string): (error: unknow
     logRetry(call, error)
     if (isReported || failures === 0) return
     isReported = true
-    const what = error instanceof BrokerError ? rejectionText : 'the broker is unreachable'
-    call.io.stderr.line(`streambus: ${what}: ${(error as Error).message}; retrying`)
+    const problem = error instanceof BrokerError ? rejectionText : 'the broker is unreachable'
+    call.io.stderr.line(`streambus: ${problem}: ${(error as Error).message}; retrying`)
   }
 }

@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util'
 import type { Address, Config } from '@streambus/broker/config'
 import type { StartOptions } from './commands/start.ts'
 
-const WAIT_MS = 8_000
+const PROBE_TIMEOUT_MS = 8_000
 
 /** Health endpoints of the admin port. */
 const PROBES = { live: 'live', ready: 'ready', synced: 'ready?synced=1' } as const
@@ -20,7 +20,7 @@ type Probe = keyof typeof PROBES
 
 /** The settings of the broker that this command line starts. Unknown arguments are ignored. */
 export async function configOf(command: readonly string[], environment: NodeJS.ProcessEnv): Promise<Config> {
-  // Imported after `enableCompileCache`, because these are 150 files.
+  // These imports load 150 files, so they are deferred until `enableCompileCache` has run.
   const { startConfig } = await import('@streambus/broker/config')
   const { givenSettings } = await import('./commands/start.ts')
   const { beforeSecure } = await import('./secure/before-secure.ts')
@@ -39,8 +39,8 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
     }
   })
   const { 'admin-listener': adminListener, 'log-dirs': logDirs, ...others } = values
-  const plain = givenSettings({ ...others, adminListener, logDirs } as StartOptions)
-  const runOptions = others.secure === true ? beforeSecure(plain) : plain
+  const baseOptions = givenSettings({ ...others, adminListener, logDirs } as StartOptions)
+  const runOptions = others.secure === true ? beforeSecure(baseOptions) : baseOptions
   return startConfig({ ...runOptions, environment, readFile: file => fs.readFileSync(file) })
 }
 
@@ -48,9 +48,13 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
 export function isHealthy({ adminListener, listeners }: Config, probe: Probe): Promise<boolean> {
   if (adminListener === null) return isOpen(listeners[0])
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  // Not `fetch`, whose own code takes 0.1 s to load.
-  const where = { ...reachable(adminListener), path: `/health/${PROBES[probe]}`, timeout: WAIT_MS }
-  const request = http.get(where, ({ statusCode }) => {
+  // Use node:http, because `fetch` takes 0.1 s to load.
+  const requestOptions = {
+    ...connectAddress(adminListener),
+    path: `/health/${PROBES[probe]}`,
+    timeout: PROBE_TIMEOUT_MS
+  }
+  const request = http.get(requestOptions, ({ statusCode }) => {
     resolve(statusCode === 200)
     request.destroy()
   })
@@ -63,13 +67,13 @@ function isOpen(address: Address | undefined): Promise<boolean> {
   // An ephemeral port cannot be probed.
   if (address === undefined || address.port === 0) return Promise.resolve(true)
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  const socket = net.connect({ ...reachable(address), timeout: WAIT_MS }, () => resolve(true))
+  const socket = net.connect({ ...connectAddress(address), timeout: PROBE_TIMEOUT_MS }, () => resolve(true))
   for (const event of ['error', 'timeout']) socket.once(event, () => resolve(false))
   return promise.finally(() => socket.destroy())
 }
 
 /** Maps a wildcard bind address to loopback. */
-function reachable({ host, port }: Address): Address {
+function connectAddress({ host, port }: Address): Address {
   if (host === '' || host === '0.0.0.0') return { host: '127.0.0.1', port }
   return { host: host === '::' ? '::1' : host, port }
 }
@@ -96,7 +100,7 @@ async function main([task = '', ...command]: readonly string[]): Promise<number>
   if (task === 'directories') {
     const { values } = await configOf(command, process.env)
     const { holdsKafkaData } = await import('@streambus/broker/config')
-    // The entrypoint chowns these, after which Kafka could no longer write its own directory.
+    // Skip Apache Kafka's directories: the entrypoint chowns each printed one, so Kafka could no longer write to it.
     for (const directory of values['log.dirs']) if (!holdsKafkaData(directory, fs.existsSync)) console.log(directory)
     return 0
   }

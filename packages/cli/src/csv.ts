@@ -7,16 +7,16 @@
 export function splitRow(row: string, separator: string): string[] | null {
   const columns: string[] = []
   for (let at = 0; ; at += separator.length) {
-    const quoted = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(at))
-    if (quoted === null) {
+    const quotedMatch = /^ *"((?:[^"]|"")*)("?)/.exec(row.slice(at))
+    if (quotedMatch === null) {
       const end = endOfColumn(row, separator, at)
       columns.push(row.slice(at, end))
       at = end
     } else {
-      const [found, content = '', quote] = quoted
+      const [matchedText, content = '', quote] = quotedMatch
       if (quote === '') return null
-      const end = endOfColumn(row, separator, at + found.length)
-      columns.push(content.replaceAll('""', '"') + row.slice(at + found.length, end).trimEnd())
+      const end = endOfColumn(row, separator, at + matchedText.length)
+      columns.push(content.replaceAll('""', '"') + row.slice(at + matchedText.length, end).trimEnd())
       at = end
     }
     if (at >= row.length) return columns
@@ -42,6 +42,6 @@ export function declaredSeparator(line: string): string | null {
 const SEPARATORS = [',', ';', '\t']
 
 /** The common separators that split `row` into an accepted number of columns. */
-export function separatorsFor(row: string, isWanted: (columnCount: number) => boolean): string[] {
-  return SEPARATORS.filter(separator => isWanted(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
+export function separatorsFor(row: string, acceptsCount: (columnCount: number) => boolean): string[] {
+  return SEPARATORS.filter(separator => acceptsCount(dropEmptyEnd(splitRow(row, separator) ?? [], 1).length))
 }

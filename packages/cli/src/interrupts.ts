@@ -17,16 +17,16 @@ export interface SignalSource {
  * Calls `run` on the first SIGINT or SIGTERM, and exits on the second. Returns a function that removes the handlers.
  */
 export function onInterrupt(run: () => void, { source, clock }: { source: SignalSource; clock: Clock }): () => void {
-  let firstMs: number | null = null
-  const interrupted = (): void => {
+  let firstSignalMs: number | null = null
+  const onSignal = (): void => {
     const nowMs = clock.monotonicMs()
-    if (firstMs === null) {
-      firstMs = nowMs
+    if (firstSignalMs === null) {
+      firstSignalMs = nowMs
       run()
-    } else if (nowMs - firstMs > SAME_SIGNAL_MS) source.exit(ExitCode.interrupted)
+    } else if (nowMs - firstSignalMs > SAME_SIGNAL_MS) source.exit(ExitCode.interrupted)
   }
-  for (const signal of SIGNALS) source.on(signal, interrupted)
+  for (const signal of SIGNALS) source.on(signal, onSignal)
   return () => {
-    for (const signal of SIGNALS) source.off(signal, interrupted)
+    for (const signal of SIGNALS) source.off(signal, onSignal)
   }
 }

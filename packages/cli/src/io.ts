@@ -26,7 +26,7 @@ export interface GlobalOptions {
   readonly X?: readonly string[]
   readonly json?: boolean
   readonly verbose?: boolean
-  /** In milliseconds. */
+  /** The request timeout in milliseconds. */
   readonly timeout: number
   /** TLS and SASL settings for broker connections; undefined for plaintext. */
   readonly security?: ClientSecurity
@@ -42,7 +42,7 @@ export interface Call<Options = object> {
   readonly options: GlobalOptions & Options
 }
 
-/** A command's body. Resolves to the exit code. */
+/** A command handler. Resolves to the exit code. */
 export type Body<Options> = (call: Call<Options>) => Promise<number>
 
 export interface InternalOption {

@@ -1,4 +1,4 @@
-// Stands in for the programs that Compose files run in a Kafka image as health checks and to create topics.
+// Emulates the programs that Compose files run in a Kafka image for health checks and topic creation.
 import { once } from 'node:events'
 import net from 'node:net'
 import { parseArgs } from 'node:util'
@@ -18,7 +18,7 @@ const CONNECTION = { 'bootstrap-server': TEXT, 'command-config': TEXT } as const
 
 type Script = (args: string[], io: Io) => Promise<number>
 
-/** By program name, without `.sh`. */
+/** The emulated programs by name, without `.sh`. */
 export const KAFKA_SCRIPTS: Readonly<Record<string, Script>> = {
   'kafka-topics': topics,
   'kafka-broker-api-versions': brokers,
@@ -31,7 +31,7 @@ export const KAFKA_SCRIPTS: Readonly<Record<string, Script>> = {
 /** Never throws; resolves to the exit code. */
 export async function runKafkaScript(program: string, args: readonly string[], io: Io): Promise<number> {
   try {
-    const script = KAFKA_SCRIPTS[program.replace(/\.sh$/, '')] ?? unsupported('other programs')
+    const script = KAFKA_SCRIPTS[program.replace(/\.sh$/, '')] ?? throwUnsupported('other programs')
     return await script([...args], io)
   } catch (error) {
     const isOption = (error as NodeJS.ErrnoException).code?.startsWith('ERR_PARSE_ARGS') === true
@@ -42,8 +42,8 @@ export async function runKafkaScript(program: string, args: readonly string[], i
   }
 }
 
-function unsupported(what: string): never {
-  throw new UsageError(`${what} cannot be used`)
+function throwUnsupported(feature: string): never {
+  throw new UsageError(`${feature} cannot be used`)
 }
 
 interface Connection {
@@ -75,7 +75,7 @@ async function topics(args: string[], io: Io): Promise<number> {
   const isDefault = (at: number): boolean =>
     /^--(partitions|replication-factor)$/.test(args[at] ?? '') && args[at + 1] === '-1'
   const { values } = parseArgs({
-    // -1 asks for the broker's default, and parseArgs would take it for an option.
+    // Drop options set to -1, which selects the broker's default, because parseArgs would parse -1 as an option.
     args: args.filter((_, at) => !isDefault(at) && !isDefault(at - 1)),
     options: {
       ...CONNECTION,
@@ -97,20 +97,20 @@ async function topics(args: string[], io: Io): Promise<number> {
       ...(values.config ?? []).flatMap(pair => option('config', pair)),
       ...(values['if-not-exists'] === true ? ['--if-not-exists'] : [])
     ]
-    const name = values.topic ?? unsupported('--create without --topic')
+    const name = values.topic ?? throwUnsupported('--create without --topic')
     return runCli([...cliOptions(values), 'topic', 'create', ...options, '--', name], io)
   }
   if (values.list !== true && values.describe !== true)
-    unsupported('actions other than --list, --describe and --create')
+    throwUnsupported('actions other than --list, --describe and --create')
   const pattern = new RegExp(`^(?:${values.topic?.replaceAll(',', '|') ?? '.*'})$`)
-  const found = (await metadataOf(values, io)).topics
+  const matchingTopics = (await metadataOf(values, io)).topics
     .filter(({ name, isInternal }) => pattern.test(name ?? '') && !(isInternal && values['exclude-internal']))
     .sort((a, b) => ((a.name ?? '') < (b.name ?? '') ? -1 : 1))
-  for (const { name, partitions } of found) {
+  for (const { name, partitions } of matchingTopics) {
     const counts = `PartitionCount: ${partitions.length}\tReplicationFactor: ${partitions[0]?.replicaNodes.length ?? 0}`
     io.stdout.line(values.list === true ? `${name}` : `Topic: ${name}\t${counts}`)
   }
-  if (values.list === true || values.topic === undefined || found.length > 0) return ExitCode.ok
+  if (values.list === true || values.topic === undefined || matchingTopics.length > 0) return ExitCode.ok
   io.stderr.line(`topic ${values.topic} does not exist`)
   return ExitCode.failure
 }
@@ -127,7 +127,7 @@ async function brokers(args: string[], io: Io): Promise<number> {
 async function clusterId(args: string[], io: Io): Promise<number> {
   const options = { 'bootstrap-server': { ...TEXT, short: 'b' }, config: { ...TEXT, short: 'c' } }
   const { values, positionals } = parseArgs({ args, options: { ...CONNECTION, ...options }, allowPositionals: true })
-  if (positionals.join() !== 'cluster-id') unsupported('commands other than cluster-id')
+  if (positionals.join() !== 'cluster-id') throwUnsupported('commands other than cluster-id')
   const metadata = await metadataOf({ 'command-config': values.config, ...values }, io)
   io.stdout.line(`Cluster ID: ${metadata.clusterId}`)
   return ExitCode.ok
@@ -136,7 +136,7 @@ async function clusterId(args: string[], io: Io): Promise<number> {
 function quorum(args: string[], io: Io): Promise<number> {
   const options = { ...CONNECTION, status: FLAG, replication: FLAG }
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
-  if (positionals.join() !== 'describe') unsupported('commands other than describe')
+  if (positionals.join() !== 'describe') throwUnsupported('commands other than describe')
   return runCli([...cliOptions(values), 'quorum', 'describe'], io)
 }
 
@@ -146,33 +146,33 @@ async function kafkaReady(args: string[], io: Io): Promise<number> {
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
   const [command, count, seconds] = positionals
   if (command !== 'kafka-ready' || !/^\d+,\d+$/.test(`${count},${seconds}`)) {
-    unsupported('commands other than kafka-ready BROKERS SECONDS')
+    throwUnsupported('commands other than kafka-ready BROKERS SECONDS')
   }
   const connection = { 'bootstrap-server': values.bootstrap_broker_list, 'command-config': values.config }
   const deadlineMs = io.clock.monotonicMs() + Number(seconds) * 1_000
   for (;;) {
-    const found = await metadataOf(connection, io).then(
+    const brokerCount = await metadataOf(connection, io).then(
       metadata => metadata.brokers.length,
       (error: unknown) => {
         if (error instanceof UsageError || io.clock.monotonicMs() >= deadlineMs) throw error
         return 0
       }
     )
-    if (found >= Number(count)) return ExitCode.ok
+    if (brokerCount >= Number(count)) return ExitCode.ok
     if (io.clock.monotonicMs() >= deadlineMs) {
-      io.stderr.line(`the cluster has ${found} of ${count} brokers`)
+      io.stderr.line(`the cluster has ${brokerCount} of ${count} brokers`)
       return ExitCode.failure
     }
     await new Promise<void>(resolve => void io.clock.after(POLL_MS, resolve))
   }
 }
 
-/** `nc -z HOST PORT`. */
+/** Emulates `nc -z HOST PORT`, which checks that a TCP port is open. */
 async function portIsOpen(args: string[]): Promise<number> {
   const options = { z: FLAG, v: FLAG, n: FLAG, w: TEXT }
   const { values, positionals } = parseArgs({ args, options, allowPositionals: true })
   const [host = '', port = ''] = positionals
-  if (values.z !== true || !/^\d+$/.test(port)) unsupported('forms other than -z HOST PORT')
+  if (values.z !== true || !/^\d+$/.test(port)) throwUnsupported('forms other than -z HOST PORT')
   const signal = AbortSignal.timeout(Number(values.w) * 1_000 || TIMEOUT_MS)
   const socket = net.connect({ host, port: Number(port) })
   try {

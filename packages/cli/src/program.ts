@@ -23,8 +23,11 @@ export async function runCli(args: readonly string[], io: Io): Promise<number> {
   const { failure } = io.stdout
   if (failure === null || !run.isOutputNeeded) return exitCode
   const { OutputError } = await import('./errors.ts')
-  const failed = await report(definition, new OutputError(`cannot write to standard output: ${failure.message}`))
-  return exitCode === ExitCode.ok ? failed : exitCode
+  const outputExitCode = await report(
+    definition,
+    new OutputError(`cannot write to standard output: ${failure.message}`)
+  )
+  return exitCode === ExitCode.ok ? outputExitCode : exitCode
 }
 
 async function runCommand(args: readonly string[], definition: Definition): Promise<number> {
@@ -44,7 +47,7 @@ async function report({ io, program }: Definition, error: unknown): Promise<numb
   return reportError(io, error, { json, verbose })
 }
 
-/** A misspelt option or a stray argument may carry a password. */
+/** Removes values from a usage error, because a misspelled option or an extra argument may contain a password. */
 function withoutValues(message: string): string {
   return message
     .replace(/(unknown (?:option|command) '[^=\n]*=).*'/, "$1…'")
@@ -52,13 +55,13 @@ function withoutValues(message: string): string {
 }
 
 function buildProgram(io: Io): Command {
-  const named = brokerOf(io.env)
+  const envDefaults = brokerOf(io.env)
   const program = new Command('streambus')
     .description('A Kafka-compatible message broker, and a command-line client for StreamBus and Apache Kafka.')
     .version(packageVersion(), '--version', 'print the version')
     .helpOption('-h, --help', 'print help for a command')
-    .option(BOOTSTRAP_OPTION.flags, BOOTSTRAP_OPTION.help, named.bootstrap)
-    .option(ADMIN_OPTION.flags, ADMIN_OPTION.help, named.admin)
+    .option(BOOTSTRAP_OPTION.flags, BOOTSTRAP_OPTION.help, envDefaults.bootstrap)
+    .option(ADMIN_OPTION.flags, ADMIN_OPTION.help, envDefaults.admin)
     .option(
       CLIENT_OPTIONS.file.flags,
       CLIENT_OPTIONS.file.help,

@@ -39,8 +39,8 @@ export async function confirmChange(
 export async function readPassword({ stdin, stderr }: Io, question: string): Promise<string> {
   const isTerminal = stdin.isTTY === true
   if (isTerminal) stderr.write(`${question}: `)
-  const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
-  const lines = createInterface({ input: stdin, output: silent, terminal: isTerminal })
+  const nullOutput = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const lines = createInterface({ input: stdin, output: nullOutput, terminal: isTerminal })
   try {
     for await (const line of lines) {
       if (isTerminal) stderr.write('\n')

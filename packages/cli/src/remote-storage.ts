@@ -8,7 +8,7 @@ import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
 
 /** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
-const ADMIN_MS = 10_000
+const ADMIN_TIMEOUT_MS = 10_000
 
 /** A null value means unknown. */
 export interface UploadLag {
@@ -35,19 +35,19 @@ interface Failure {
 async function readFromAdmin<Body>(call: Call<AdminOption>, cluster: ClusterClient, path: string): Promise<Body> {
   const { address, missing } = await findAdminPort(call)
   if (address === null) throw new Error(`the admin port ${missing}`)
-  const request = { address, timeoutMs: Math.min(call.options.timeout, ADMIN_MS) }
-  const [{ clusterId }, served, body] = await Promise.all([
+  const request = { address, timeoutMs: Math.min(call.options.timeout, ADMIN_TIMEOUT_MS) }
+  const [{ clusterId }, adminCluster, body] = await Promise.all([
     cluster.metadata([]),
     getInCamelCase<{ readonly clusterId?: string }>(request, '/api/v1/cluster'),
     getInCamelCase<Body & Failure>(request, path)
   ])
   // The ACLs may hide the cluster id.
-  if ((served.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
+  if ((adminCluster.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
   if (body.error !== undefined) throw new Error(`the admin port responded: ${body.message ?? body.error}`)
   return body
 }
 
-/** By partition; null where the leader did not respond or has nothing tiered. Rejects like `readFromAdmin`. */
+/** Remote logs by partition; null if the leader did not respond or has no remote log. Rejects like `readFromAdmin`. */
 export async function readRemoteLogs(
   call: Call<AdminOption>,
   cluster: ClusterClient,
@@ -85,7 +85,7 @@ interface KnownStatus extends RemoteSize, UploadLag {
   readonly missingBrokers: readonly number[]
 }
 
-/** `unknown`: why the admin API could not be read. */
+/** The object store's status. The `unknown` field is the reason why the admin API could not be read. */
 export type RemoteStatus = KnownStatus | { readonly url: string; readonly unknown: string }
 
 type Fact = readonly [name: string, value: string]
@@ -94,11 +94,11 @@ type Fact = readonly [name: string, value: string]
 export type RemoteStatusReader = (cluster: ClusterClient, state: ClusterState) => Promise<RemoteStatus | null>
 
 export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader {
-  // Each broker responds once, so that --watch does not repeat a request that the ACLs deny.
+  // Cache each broker's response, so that --watch does not repeat a request that the ACLs deny.
   const urls = new Map<number, string>()
   return async (cluster, { brokers, unreachable }) => {
-    const left = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
-    await Promise.allSettled(left.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
+    const uncachedBrokers = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
+    await Promise.allSettled(uncachedBrokers.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
     const url = [...urls.values()].find(each => each !== '')
     return url === undefined ? null : readStatus(call, cluster, url)
   }
@@ -115,7 +115,7 @@ function readStatus(call: Call<AdminOption>, cluster: ClusterClient, url: string
   )
 }
 
-/** One attempt: a broker that has just failed must not delay the status. */
+/** Reads a broker's remote.storage.url without retries, so that a failed broker does not delay the status. */
 async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
   const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: [SETTING] }
   const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources: [resource] })
@@ -128,11 +128,11 @@ export function remoteFacts(status: RemoteStatus | null): Fact[] {
   if ('unknown' in status) return [store, ['store state', `unknown: ${status.unknown}`]]
   const { sizeBytes, segments, originSegments, backup } = status
   const age = backup.lastCutAgeMs === null ? 'none' : `${formatDuration(backup.lastCutAgeMs)} ago`
-  const left = originSegments === 0 ? '' : `, ${formatCount(originSegments)} left to copy after the restore`
+  const copyText = originSegments === 0 ? '' : `, ${formatCount(originSegments)} left to copy after the restore`
   return [
     store,
     ['last cut', backup.intervalMs === 0 ? `${age} (the continuous backup is off)` : age],
-    ['tiered', `${formatBytes(sizeBytes)} in ${counted(segments, 'segment')}${left}`],
+    ['tiered', `${formatBytes(sizeBytes)} in ${counted(segments, 'segment')}${copyText}`],
     ['upload lag', uploadLagText(status)],
     ['store requests', requestsText(status)]
   ]
@@ -140,9 +140,9 @@ export function remoteFacts(status: RemoteStatus | null): Fact[] {
 
 export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
   if (status === null || 'unknown' in status) return []
-  const failing = status.brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
+  const failingBrokers = status.brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
   const findings = Array.from(
-    Map.groupBy(failing, ({ state }) => state),
+    Map.groupBy(failingBrokers, ({ state }) => state),
     ([state, brokers]): ClusterFinding => ({
       problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} cannot use the object store (${state})`,
       wayOut: printable(brokers[0]?.problem ?? 'the broker log has the cause (event remote_store_unusable)')
@@ -154,13 +154,13 @@ export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
 }
 
 function requestsText({ brokers, missingBrokers }: KnownStatus): string {
-  const all = brokers.flatMap(({ requests }) => Object.entries(requests))
-  const sum = (name: 'count' | 'failed', entries = all): string =>
+  const requestCounts = brokers.flatMap(({ requests }) => Object.entries(requests))
+  const sum = (name: 'count' | 'failed', entries = requestCounts): string =>
     formatCount(entries.reduce((total, [, counts]) => total + counts[name], 0))
   const counts = Array.from(
-    Map.groupBy(all, ([operation]) => operation),
+    Map.groupBy(requestCounts, ([operation]) => operation),
     ([name, entries]) => `${sum('count', entries)} ${name.toUpperCase()}`
   )
-  const missing = missingBrokers.length === 0 ? '' : ` (missing brokers: ${missingBrokers.join(', ')})`
-  return `${[...counts, `${sum('failed')} failed`].join(', ')}${missing}`
+  const missingText = missingBrokers.length === 0 ? '' : ` (missing brokers: ${missingBrokers.join(', ')})`
+  return `${[...counts, `${sum('failed')} failed`].join(', ')}${missingText}`
 }

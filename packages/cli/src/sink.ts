@@ -17,7 +17,7 @@ export class Sink {
   #failure: NodeJS.ErrnoException | null = null
   #wake: (() => void) | null = null
 
-  /** `terminal` is TERM of the environment. */
+  /** `terminal` is the value of the TERM environment variable. */
   constructor(stream: Writable, terminal?: string) {
     this.stream = stream
     this.isTty = (stream as { isTTY?: boolean }).isTTY === true
@@ -43,7 +43,7 @@ export class Sink {
     return this.#failure?.code === 'EPIPE' ? null : this.#failure
   }
 
-  /** False: call `drained` before writing more. */
+  /** Returns false if the caller should await `drained` before writing more. */
   write(data: string | Uint8Array): boolean {
     return this.isBroken || this.stream.write(data)
   }

@@ -12,10 +12,10 @@ const TIME_EXPECTED =
  * Kafka's tools. Throws UsageError, also for invalid and ambiguous dates.
  */
 export function parseTime(text: string, option: string, nowMs: number): number {
-  const plain = text.trim()
-  const timestampMs = keywordTimeMs(plain, nowMs) ?? epochMs(plain) ?? agoMs(plain, nowMs) ?? dateTimeMs(plain)
+  const input = text.trim()
+  const timestampMs = keywordTimeMs(input, nowMs) ?? epochMs(input) ?? agoMs(input, nowMs) ?? dateTimeMs(input)
   if (timestampMs !== null && timestampMs >= 0) return timestampMs
-  throw new UsageError(`${option} is '${text}'; ${dateFormatHint(plain) ?? TIME_EXPECTED}`)
+  throw new UsageError(`${option} is '${text}'; ${dateFormatHint(input) ?? TIME_EXPECTED}`)
 }
 
 /** Parses an absolute timestamp into epoch milliseconds; null for words, durations and invalid text. */
@@ -32,13 +32,13 @@ function keywordTimeMs(text: string, nowMs: number): number | null {
 
 /** The digit count gives the unit: current Unix time has 10 digits in seconds, and 3 more for each finer unit. */
 function epochMs(text: string): number | null {
-  const [, whole = '', fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? []
-  if (whole === '' || looksLikeDate(whole)) return null
-  const digits = whole.replace(/^0+(?=\d)/, '').length
-  if (digits >= 9 && digits <= 11) return Math.floor(Number(`${whole}.${fraction ?? 0}`) * 1000)
+  const [, integerPart = '', fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? []
+  if (integerPart === '' || looksLikeDate(integerPart)) return null
+  const digits = integerPart.replace(/^0+(?=\d)/, '').length
+  if (digits >= 9 && digits <= 11) return Math.floor(Number(`${integerPart}.${fraction ?? 0}`) * 1000)
   if (fraction !== undefined || digits > 20) return null
   // With fewer than 9 digits, the time is in the early 1970s in any unit.
-  return Number(digits <= 14 ? whole : whole.slice(0, digits <= 17 ? -3 : -6))
+  return Number(digits <= 14 ? integerPart : integerPart.slice(0, digits <= 17 ? -3 : -6))
 }
 
 /** 2026 and 20261101 are dates, not Unix times. */
@@ -55,8 +55,8 @@ const DATE_TIME =
   /^(\d{4})([-/])(\d\d)\2(\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:[.,]\d{1,9})?)?)(?: ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?))?)?$/i
 
 function dateTimeMs(text: string): number | null {
-  const [found, year, , month, day, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
-  if (found === undefined) return null
+  const [match, year, , month, day, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
+  if (match === undefined) return null
   const date = `${year}-${month}-${day}`
   const offset = /^[a-z]/i.test(zone)
     ? 'Z'
@@ -69,10 +69,10 @@ function dateTimeMs(text: string): number | null {
 
 /** Suggests ISO forms for a date that is compact or does not start with the year. */
 function dateFormatHint(text: string): string | null {
-  const compact = /^(\d{4})(\d\d)(\d\d)$/.exec(text)
-  if (compact !== null) return `write a date with dashes: ${compact.slice(1).join('-')}`
-  const [found, first = '', second = '', year = ''] = /^(\d{1,2})[-/.](\d{1,2})[-/.](\d{4})(?!\d)/.exec(text) ?? []
-  if (found === undefined) return null
+  const compactMatch = /^(\d{4})(\d\d)(\d\d)$/.exec(text)
+  if (compactMatch !== null) return `write a date with dashes: ${compactMatch.slice(1).join('-')}`
+  const [match, first = '', second = '', year = ''] = /^(\d{1,2})[-/.](\d{1,2})[-/.](\d{4})(?!\d)/.exec(text) ?? []
+  if (match === undefined) return null
   const dates = [
     [second, first],
     [first, second]

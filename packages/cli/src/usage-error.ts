@@ -30,9 +30,9 @@ function shownPair(pair: string, index: number): string {
 /** Converts an option's text to bytes, resolving the escapes \t, \n, \0, \\ and \xNN. */
 export function unescape(text: string): Buffer {
   const bytes = Buffer.from(text).toString('latin1')
-  const resolved = bytes.replace(/\\(?:([tn0\\])|x([0-9a-fA-F]{2}))/g, (_, letter?: string, hex?: string) => {
+  const unescapedText = bytes.replace(/\\(?:([tn0\\])|x([0-9a-fA-F]{2}))/g, (_, letter?: string, hex?: string) => {
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
     return letter === 't' ? '\t' : letter === 'n' ? '\n' : letter === '0' ? '\0' : '\\'
   })
-  return Buffer.from(resolved, 'latin1')
+  return Buffer.from(unescapedText, 'latin1')
 }

@@ -8,8 +8,8 @@ interface Result {
   readonly errorMessage?: string | null
 }
 
-/** Throws BrokerError if `result` is missing or has an error. `what` names the subject, such as `topic orders`. */
-export function check<T extends Result>(what: string, result: T | undefined): asserts result is T {
-  if (result === undefined) throw new BrokerError(Errors.UNKNOWN_SERVER_ERROR, what, 'is missing from the response')
-  if (result.errorCode !== 0) throw new BrokerError(errorByCode(result.errorCode), what, result.errorMessage)
+/** Throws BrokerError if `result` is missing or has an error. `subject` is for the message, such as `topic orders`. */
+export function check<T extends Result>(subject: string, result: T | undefined): asserts result is T {
+  if (result === undefined) throw new BrokerError(Errors.UNKNOWN_SERVER_ERROR, subject, 'is missing from the response')
+  if (result.errorCode !== 0) throw new BrokerError(errorByCode(result.errorCode), subject, result.errorMessage)
 }

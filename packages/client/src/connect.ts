@@ -20,12 +20,12 @@ export interface ClientOptions
 
 /** Connections open on first use. The caller must `close` or `destroy` the client. */
 export function createClient(options: ClientOptions): ClusterClient {
-  const { bootstrap, dial, clock = nodeClock, ...shared } = options
+  const { bootstrap, dial, clock = nodeClock, ...commonOptions } = options
   return new ClusterClient({
-    ...shared,
+    ...commonOptions,
     bootstrap: typeof bootstrap === 'string' ? parseBootstrap(bootstrap) : bootstrap,
     clock,
-    open: address => Connection.open({ ...shared, address, clock, ...(dial && { dial: () => dial(address) }) })
+    open: address => Connection.open({ ...commonOptions, address, clock, ...(dial && { dial: () => dial(address) }) })
   })
 }
 

@@ -27,11 +27,11 @@ export async function findCoordinators(
   type: CoordinatorType = 'group'
 ): Promise<CoordinatorKeys[]> {
   const connection = await cluster.any()
-  const found: { readonly key: string; readonly nodeId: number }[] = []
+  const coordinators: { readonly key: string; readonly nodeId: number }[] = []
   for (const chunk of chunks(keys, isBatched(connection) ? KEYS_PER_REQUEST : 1)) {
-    found.push(...(await lookUp(connection, chunk, type)))
+    coordinators.push(...(await lookUp(connection, chunk, type)))
   }
-  return [...Map.groupBy(found, ({ nodeId }) => nodeId)].flatMap(([nodeId, entries]) =>
+  return [...Map.groupBy(coordinators, ({ nodeId }) => nodeId)].flatMap(([nodeId, entries]) =>
     chunks(entries, KEYS_PER_REQUEST).map(chunk => ({ nodeId, keys: chunk.map(({ key }) => key) }))
   )
 }
@@ -42,8 +42,8 @@ export async function findCoordinator(
   key: string,
   type: CoordinatorType = 'group'
 ): Promise<number> {
-  const [found] = await findCoordinators(cluster, [key], type)
-  return found?.nodeId ?? -1
+  const [coordinator] = await findCoordinators(cluster, [key], type)
+  return coordinator?.nodeId ?? -1
 }
 
 /** A connection to one key's coordinator. Makes one attempt, and throws like `findCoordinators`. */
@@ -89,6 +89,8 @@ async function lookUp(
   return coordinators
 }
 
-function chunks<T>(all: readonly T[], size: number): T[][] {
-  return Array.from({ length: Math.ceil(all.length / size) }, (_, index) => all.slice(index * size, (index + 1) * size))
+function chunks<T>(items: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
+    items.slice(index * size, (index + 1) * size)
+  )
 }

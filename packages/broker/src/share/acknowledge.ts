@@ -35,8 +35,8 @@ export function validateAcknowledgements(
     if (types.length !== 1 && types.length !== lastOffset - firstOffset + 1) {
       return invalidRequest(`${range} have ${types.length} acknowledge types: send one for all, or one for each`)
     }
-    const unknown = types.find(type => !TYPES.has(type))
-    if (unknown !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknown}`)
+    const unknownType = types.find(type => !TYPES.has(type))
+    if (unknownType !== undefined) return invalidRequest(`${range} have the unknown acknowledge type ${unknownType}`)
     if (!mayRenew && types.includes(AcknowledgeType.renew)) {
       return invalidRequest(`${range} are renewed in a request without IsRenewAck`)
     }
@@ -52,7 +52,7 @@ export function acknowledge(
   batches: readonly AcknowledgementBatch[]
 ): ShareError | null {
   const { startOffset, nextOffset } = delivery
-  const acknowledged: (readonly [InFlightRecord, number])[] = []
+  const acknowledgements: (readonly [InFlightRecord, number])[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
     // As in Kafka, offsets below the start offset are ignored, except in a renewal, which must report the lost lock.
@@ -65,10 +65,10 @@ export function acknowledge(
         return { errorName: 'INVALID_RECORD_STATE', message }
       }
       if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
-      acknowledged.push([record, type])
+      acknowledgements.push([record, type])
     }
   }
-  for (const [record, type] of acknowledged) {
+  for (const [record, type] of acknowledgements) {
     if (type === AcknowledgeType.accept) delivery.finish(record, 'completed')
     else if (type === AcknowledgeType.release) delivery.release(record, 'released')
     else if (type === AcknowledgeType.reject) delivery.archive(record, 'rejected')

@@ -1,4 +1,4 @@
-// Dead-letters the archiving records of one share partition, and finishes each once its dead letter is durable.
+// Writes a share partition's archiving records to the dead-letter topic, and removes each once its write is durable.
 
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
@@ -9,12 +9,12 @@ import type { DispatcherOptions } from './dispatcher.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 import type { SharePartitionName } from './share-probe.ts'
 
-const LETTERS_MAX = 500
-const LETTER_BYTES_MAX = 1024 * 1024
+const DEAD_LETTERS_MAX = 500
+const DEAD_LETTER_BYTES_MAX = 1024 * 1024
 const RETRY_MS = 1_000
 const REMOTE_WAIT_MS = 10_000
 
-interface Letters {
+interface DeadLetterRead {
   readonly letters: DeadLetter[]
   readonly unreadable: Error | null
 }
@@ -25,20 +25,20 @@ export interface DeadLetterRelayOptions extends DispatcherOptions {
   readonly clock: Clock
   /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
-  /** Called after each round, which may have finished records. */
+  /** Called after each round of dead-letter writes, which may have removed in-flight records. */
   readonly onRelayed: () => void
 }
 
 export class DeadLetterRelay {
   readonly #options: DeadLetterRelayOptions
   #state: 'idle' | 'busy' | 'stopped' = 'idle'
-  #retry: Timer | null = null
+  #retryTimer: Timer | null = null
 
   constructor(options: DeadLetterRelayOptions) {
     this.#options = options
   }
 
-  /** Starts a round, unless one is running or waiting to be retried. */
+  /** Starts a round of dead-letter writes, unless a round is running or waiting to be retried. */
   start(): void {
     if (this.#state !== 'idle' || this.#options.delivery.archiving.size === 0) return
     this.#state = 'busy'
@@ -47,14 +47,14 @@ export class DeadLetterRelay {
 
   stop(): void {
     this.#state = 'stopped'
-    this.#retry?.cancel()
+    this.#retryTimer?.cancel()
   }
 
   async #run(): Promise<void> {
     const { name, delivery, sink, clock, probe, commit, onRelayed } = this.#options
     const offsets: number[] = []
-    for (const offset of delivery.archiving) if (offsets.push(offset) === LETTERS_MAX) break
-    // A deposed leader must not dead-letter a record that was accepted on its successor.
+    for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
+    // Commit first: a former leader must not dead-letter a record that a member has accepted on the new leader.
     if (!(await commit()) || this.#state === 'stopped') return
     const { letters, unreadable } = await this.#readLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
@@ -69,7 +69,7 @@ export class DeadLetterRelay {
     if (error !== null) probe.deadLetterFailed(error)
     if (error === null || errors.includes(null)) this.#state = 'idle'
     else {
-      this.#retry = clock.after(RETRY_MS, () => {
+      this.#retryTimer = clock.after(RETRY_MS, () => {
         this.#state = 'idle'
         onRelayed()
       })
@@ -78,21 +78,22 @@ export class DeadLetterRelay {
   }
 
   /** Reads the records, and waits if the first one is in remote storage. */
-  #readLoaded(offsets: readonly number[]): Promise<Letters> {
-    const read = (): Letters => (this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets))
+  #readLoaded(offsets: readonly number[]): Promise<DeadLetterRead> {
+    const read = (): DeadLetterRead =>
+      this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets)
     return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
       return { letters: [], unreadable: error }
     })
   }
 
-  #read(offsets: readonly number[]): Letters {
+  #read(offsets: readonly number[]): DeadLetterRead {
     const { delivery, log } = this.#options
     const letters: DeadLetter[] = []
     let unreadable: Error | null = null
     let bytes = 0
     for (const offset of offsets) {
-      if (!delivery.archiving.has(offset) || bytes >= LETTER_BYTES_MAX) continue
+      if (!delivery.archiving.has(offset) || bytes >= DEAD_LETTER_BYTES_MAX) continue
       const inFlight = delivery.table.get(offset) as InFlightRecord
       try {
         const location = log.find(offset)

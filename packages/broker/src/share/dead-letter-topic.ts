@@ -9,7 +9,7 @@ const OPT_IN = 'errors.deadletterqueue.group.enable'
 const PREFIX = 'errors.deadletterqueue.topic.name.prefix'
 const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable'
 
-/** An auto-created topic accepts this much more than the source topic, for the added headers. */
+/** An auto-created topic's max.message.bytes exceeds the source topic's by this much, for the added headers. */
 const HEADROOM_BYTES = 64 * 1024
 const INT32_MAX = 2 ** 31 - 1
 
@@ -43,10 +43,9 @@ export async function deadLetterTopic(
   source: string
 ): Promise<TopicImage> {
   const prefix = options.settings()[PREFIX]
-  const chooseAnother = "change the group's errors.deadletterqueue.topic.name"
-  if (INTERNAL_TOPICS.has(name)) throw new Error(`it is an internal topic: ${chooseAnother}`)
-  if (!name.startsWith(prefix))
-    throw new Error(`its name does not begin with "${prefix}" (${PREFIX}): ${chooseAnother}`)
+  const remedy = "change the group's errors.deadletterqueue.topic.name"
+  if (INTERNAL_TOPICS.has(name)) throw new Error(`it is an internal topic: ${remedy}`)
+  if (!name.startsWith(prefix)) throw new Error(`its name does not begin with "${prefix}" (${PREFIX}): ${remedy}`)
   const topic = options.controller.image.topicByName(name) ?? (await create(options, name, source))
   if (!isDeadLetterTopic(topic)) throw new Error(`it does not accept dead letters: set ${OPT_IN}=true on it`)
   return topic
@@ -66,7 +65,7 @@ async function create(
   const { maxMessageBytes } = topicSettings(controller.image.topicByName(source)?.configs ?? new Map(), settings())
   const configs = new Map([
     [OPT_IN, 'true'],
-    // The broker's default may be compact, which would keep only the last letter of each key.
+    // The broker's default may be compact, which would keep only the last dead letter of each key.
     ['cleanup.policy', 'delete'],
     ['max.message.bytes', String(Math.min(maxMessageBytes + HEADROOM_BYTES, INT32_MAX))]
   ])

@@ -17,9 +17,9 @@ import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopi
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
 import type { SharePartitionName } from './share-probe.ts'
 
-/** The size of a batch of several letters, if max.message.bytes is no lower. */
+/** The maximum size of a batch of several dead letters, unless max.message.bytes is lower. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** Ends a cycle of groups that consume each other's dead-letter topics. */
+/** Limits how often a record is dead-lettered again, in case groups consume each other's dead-letter topics. */
 const HOPS_MAX = 8
 
 const MESSAGES: Readonly<Record<ArchiveCause, string>> = {
@@ -28,7 +28,7 @@ const MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   invalid_delay: 'The streambus.delay.ms header is invalid.'
 }
 
-/** The errors that a single letter can cause, with their remedies. */
+/** The produce errors that a single dead letter can cause, with their remedies. */
 const LETTER_ERRORS: Partial<Record<ErrorName, string>> = {
   MESSAGE_TOO_LARGE: "raise its max.message.bytes, or turn off the group's errors.deadletterqueue.copy.record.enable",
   RECORD_LIST_TOO_LARGE: 'raise its segment.bytes',
@@ -70,24 +70,24 @@ export class DeadLetterWriter implements DeadLetterSink {
     if (name === sharePartition.topic) return letters.map(() => null)
     const outcomes: Outcomes = new Map()
     const message = (problem: string): string => `dead-letter topic ${name} cannot be written: ${problem}`
-    let remaining: Error | null = null
+    let topicError: Error | null = null
     try {
       const target = await this.#targetOf(name, sharePartition)
       const entries = letters.map(letter => this.#entryOf(letter, sharePartition, group.copiesDeadLetters))
       for (const { letter } of entries.filter(({ hops }) => hops > HOPS_MAX)) outcomes.set(letter, cycleProblem(letter))
-      const writable = entries.filter(({ letter }) => !outcomes.has(letter))
-      for (const batch of batchesOf(writable, target)) await this.#append(target, batch, outcomes)
+      const writableEntries = entries.filter(({ letter }) => !outcomes.has(letter))
+      for (const batch of batchesOf(writableEntries, target)) await this.#append(target, batch, outcomes)
     } catch (error) {
-      remaining = new DeadLetterTopicError(message((error as Error).message))
+      topicError = new DeadLetterTopicError(message((error as Error).message))
     }
     return letters.map(letter => {
       const outcome = outcomes.get(letter)
-      if (outcome === undefined) return remaining
+      if (outcome === undefined) return topicError
       return outcome === null ? null : new Error(message(outcome))
     })
   }
 
-  /** One target partition for each source partition keeps its letters in order, so there is no fallback to another. */
+  /** Maps each source partition to one dead-letter partition, without a fallback, to keep dead letters in order. */
   async #targetOf(name: string, sharePartition: SharePartitionName): Promise<Target> {
     const { partitions, configs } = await deadLetterTopic(this.#options, name, sharePartition.topic)
     const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
@@ -97,8 +97,8 @@ export class DeadLetterWriter implements DeadLetterSink {
   #entryOf(letter: DeadLetter, { groupId, topic, partition }: SharePartitionName, isCopied: boolean): Entry {
     const { record: original, deliveryCount, cause } = letter
     const source = this.#options.controller.image.topicByName(topic)
-    const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null
-    const hops = earlier === null ? 0 : earlier.hops + 1
+    const previousOrigin = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null
+    const hops = previousOrigin === null ? 0 : previousOrigin.hops + 1
     const origin = { topic, topicId: source?.id ?? null, partition, offset: original.offset }
     const headers = deadLetterHeaders({ ...origin, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
     // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
@@ -112,7 +112,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     return { letter, hops, record: { ...copy, timestamp } }
   }
 
-  /** Bisects a batch that the topic rejects. Other errors are thrown, so that no later letter overtakes it. */
+  /** Appends a batch, and bisects it if the topic rejects it. Other errors are thrown, to preserve the order. */
   async #append(target: Target, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()
@@ -146,7 +146,7 @@ function cycleProblem({ record }: DeadLetter): string {
   return `${problem}: remove errors.deadletterqueue.topic.name from a group that consumes one`
 }
 
-/** A letter that exceeds the limit gets a batch of its own. */
+/** Splits the entries into batches. A dead letter that exceeds the size limit gets its own batch. */
 function batchesOf(entries: readonly Entry[], { maxMessageBytes }: Target): Entry[][] {
   const bytesMax = Math.min(maxMessageBytes, BATCH_BYTES_MAX)
   const batches: Entry[][] = []

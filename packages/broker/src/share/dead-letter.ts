@@ -15,8 +15,8 @@ export class DeadLetterTopicError extends Error {}
 
 export interface DeadLetterSink {
   /**
-   * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is
-   * durable, else why it is not. Never rejects.
+   * Writes to the group's dead-letter topic. Resolves with one result for each dead letter, in order: null if it is
+   * durable, or the error. Never rejects.
    */
   write(sharePartition: SharePartitionName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
 }

@@ -12,13 +12,13 @@ import type { RecordOutcome, RetryCause, SharePartitionProbe, SharePartitionStat
 /** Limits the records that one `advance` makes available, or one `deleteBelow` removes. */
 const STEP_RECORDS_MAX = 10_000
 
-/** Delays make records available out of order, so the oldest is searched among this many. */
+/** How many available records `stats` samples to find the oldest, since delays make them available out of order. */
 const AGE_SAMPLE_MAX = 2_000
 
 export interface DeliveryTime {
-  /** For delays and backoff: the wall time, with a test's time skips. */
+  /** The wall-clock time, plus any time that a test has skipped. Used for delays and backoff. */
   readonly wallMs: number
-  /** For acquisition lock timeouts. */
+  /** The monotonic time, used for acquisition lock timeouts. */
   readonly monotonicMs: number
 }
 
@@ -38,18 +38,18 @@ export class DeliveryState {
   /** Every record below this offset is either finished (acknowledged or archived) or in the table. */
   nextOffset = 0
   readonly #options: DeliveryStateOptions
-  readonly #available = new OffsetHeap()
-  readonly #delayed = new OffsetHeap()
-  readonly #backingOff = new OffsetHeap()
+  readonly #availableOffsets = new OffsetHeap()
+  readonly #delayedOffsets = new OffsetHeap()
+  readonly #backoffOffsets = new OffsetHeap()
   /** The acquisition locks: monotonic expiry times by offset. */
   readonly #locks = new Map<number, number>()
   readonly #archiving = new Set<number>()
   /** With key ordering: for each key with an in-flight record, the later offsets that this record blocks. */
-  readonly #blocked = new Map<number, number[] | null>()
+  readonly #blockedByKey = new Map<number, number[] | null>()
   #blockedCount = 0
   /** A lower bound on the next lock expiry. */
   #expiryMs = Number.POSITIVE_INFINITY
-  /** `deleteBelow` has more to do. */
+  /** True if `deleteBelow` stopped at its limit and must be called again. */
   #isDeleting = false
   #now: DeliveryTime = { wallMs: 0, monotonicMs: 0 }
 
@@ -66,19 +66,19 @@ export class DeliveryState {
   }
 
   get availableCount(): number {
-    return this.#available.size
+    return this.#availableOffsets.size
   }
 
   get lockCount(): number {
     return this.#locks.size
   }
 
-  /** The offsets that wait for their dead letters. */
+  /** The offsets of the records that are waiting to be written to the dead-letter topic. */
   get archiving(): ReadonlySet<number> {
     return this.#archiving
   }
 
-  /** Further records must stay in the log until records have finished. */
+  /** True if an in-flight limit is reached, so that no more records may be read from the log. */
   get isFull(): boolean {
     const { waitingMax, blockedMax } = this.#options.settings()
     return this.table.size >= waitingMax || this.#blockedCount >= blockedMax
@@ -87,11 +87,11 @@ export class DeliveryState {
   /** The time until `advance` has something to do. */
   get idleMs(): number {
     if (this.#isDeleting) return 0
-    const dueMs = Math.min(this.#delayed.firstPriority, this.#backingOff.firstPriority)
+    const dueMs = Math.min(this.#delayedOffsets.firstPriority, this.#backoffOffsets.firstPriority)
     return Math.min(dueMs - this.#now.wallMs, this.#expiryMs - this.#now.monotonicMs)
   }
 
-  /** Drops the records from `nextOffset` on: the log was truncated, or only some pages of a write were stored. */
+  /** Restores the stored pages. Drops records from `nextOffset` on, left by a log truncation or a partial write. */
   *restore(pages: readonly SharePage[], nextOffset: number): Generator<void, void> {
     const { table } = this
     this.nextOffset = nextOffset
@@ -114,8 +114,8 @@ export class DeliveryState {
   advance(now: DeliveryTime): void {
     this.#now = now
     if (this.#expiryMs <= now.monotonicMs) this.#expireLocks()
-    for (const heap of [this.#backingOff, this.#delayed]) {
-      for (let woken = 0; woken < STEP_RECORDS_MAX && heap.firstPriority <= now.wallMs; woken++)
+    for (const heap of [this.#backoffOffsets, this.#delayedOffsets]) {
+      for (let dueCount = 0; dueCount < STEP_RECORDS_MAX && heap.firstPriority <= now.wallMs; dueCount++)
         this.#makeAvailable(heap.pop())
     }
   }
@@ -129,12 +129,12 @@ export class DeliveryState {
 
   /** The available record with the lowest offset. */
   peek(): InFlightRecord | undefined {
-    return this.#available.size === 0 ? undefined : this.table.get(this.#available.firstPriority)
+    return this.#availableOffsets.size === 0 ? undefined : this.table.get(this.#availableOffsets.firstPriority)
   }
 
   /** Acquires the record that `peek` returns. */
   acquireNext(memberHash: number): void {
-    const record = this.#recordAt(this.#available.pop())
+    const record = this.#recordAt(this.#availableOffsets.pop())
     record.memberHash = memberHash
     record.deliveryCount++
     this.table.update(record)
@@ -143,7 +143,7 @@ export class DeliveryState {
 
   /** Drops the record that `peek` returns, because it is no longer in the log. */
   dropNext(): void {
-    this.finish(this.#recordAt(this.#available.pop()), 'deleted')
+    this.finish(this.#recordAt(this.#availableOffsets.pop()), 'deleted')
   }
 
   renew({ offset }: InFlightRecord): void {
@@ -165,8 +165,8 @@ export class DeliveryState {
   release(record: InFlightRecord, cause: RetryCause): void {
     const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.#options.settings()
     if (record.deliveryCount >= deliveryCountLimit) return this.archive(record, 'exhausted')
-    const longestMs = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
-    const waitMs = backoffMs === 0 ? 0 : Math.ceil(longestMs * (1 - this.#options.prng.u32() / 2 ** 33))
+    const waitMsMax = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
+    const waitMs = backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
     record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
     this.#unlock(record)
     this.#options.probe.retried(cause)
@@ -224,7 +224,7 @@ export class DeliveryState {
       this.#isDeleting = size - table.size >= STEP_RECORDS_MAX
     }
     if (table.size < size)
-      for (const heap of [this.#available, this.#delayed, this.#backingOff]) heap.removeBelow(offset)
+      for (const heap of [this.#availableOffsets, this.#delayedOffsets, this.#backoffOffsets]) heap.removeBelow(offset)
     if (this.nextOffset >= logStartOffset) return
     this.#options.probe.finished('deleted', logStartOffset - this.nextOffset)
     this.nextOffset = logStartOffset
@@ -232,20 +232,22 @@ export class DeliveryState {
 
   stats(): SharePartitionStats {
     const [firstArchiving = -1] = this.#archiving
-    const oldest = [
-      ...this.#available.top(AGE_SAMPLE_MAX),
-      this.#backingOff.lowestOffset,
+    const candidateOffsets = [
+      ...this.#availableOffsets.top(AGE_SAMPLE_MAX),
+      this.#backoffOffsets.lowestOffset,
       firstArchiving,
       ...this.#locks.keys()
     ]
-    const sinceMs = Math.min(...oldest.map(offset => this.table.get(offset)?.sinceMs ?? Number.POSITIVE_INFINITY))
+    const sinceMs = Math.min(
+      ...candidateOffsets.map(offset => this.table.get(offset)?.sinceMs ?? Number.POSITIVE_INFINITY)
+    )
     return {
       startOffset: this.startOffset,
       nextOffset: this.nextOffset,
-      ready: this.#available.size,
+      ready: this.#availableOffsets.size,
       inFlight: this.#locks.size,
-      delayed: this.#delayed.size,
-      backingOff: this.#backingOff.size,
+      delayed: this.#delayedOffsets.size,
+      backingOff: this.#backoffOffsets.size,
       blockedByKey: this.#blockedCount,
       deadLettersPending: this.#archiving.size,
       isFull: this.isFull,
@@ -264,7 +266,7 @@ export class DeliveryState {
     const isFirstOfKey = this.#claimKey(record)
     if (record.memberHash !== 0) {
       if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(record)
-      // The response may never have been sent.
+      // Do not count the delivery: the ShareFetch response may never have been sent.
       record.deliveryCount--
       record.memberHash = 0
       this.table.update(record)
@@ -290,33 +292,33 @@ export class DeliveryState {
   #enqueue({ offset, archiveCause, dueMs, deliveryCount }: InFlightRecord): void {
     if (archiveCause !== null) this.#archiving.add(offset)
     else if (dueMs <= this.#now.wallMs) this.#makeAvailable(offset)
-    else (deliveryCount === 0 ? this.#delayed : this.#backingOff).push(dueMs, offset)
+    else (deliveryCount === 0 ? this.#delayedOffsets : this.#backoffOffsets).push(dueMs, offset)
   }
 
   #makeAvailable(offset: number): void {
-    this.#available.push(offset, offset)
+    this.#availableOffsets.push(offset, offset)
   }
 
   /** Returns false if an earlier record with the same key blocks this one. */
   #claimKey({ key, offset }: InFlightRecord): boolean {
     if (key === 0 || !this.#options.settings().isKeyOrdered) return true
-    const blocked = this.#blocked.get(key)
-    if (blocked === undefined) {
-      this.#blocked.set(key, null)
+    const blockedOffsets = this.#blockedByKey.get(key)
+    if (blockedOffsets === undefined) {
+      this.#blockedByKey.set(key, null)
       return true
     }
-    if (blocked === null) this.#blocked.set(key, [offset])
-    else blocked.push(offset)
+    if (blockedOffsets === null) this.#blockedByKey.set(key, [offset])
+    else blockedOffsets.push(offset)
     this.#blockedCount++
     return false
   }
 
   #releaseKey({ key, offset }: InFlightRecord): void {
-    const next = this.#blocked.get(key)?.shift()
-    if (next === undefined) return void this.#blocked.delete(key)
+    const blockedOffset = this.#blockedByKey.get(key)?.shift()
+    if (blockedOffset === undefined) return void this.#blockedByKey.delete(key)
     this.#blockedCount--
     // `deleteBelow` also finishes a record that is blocked by an acquired one.
-    if (next !== offset) this.#enqueue(this.#recordAt(next))
+    if (blockedOffset !== offset) this.#enqueue(this.#recordAt(blockedOffset))
   }
 
   #recordAt(offset: number): InFlightRecord {

@@ -18,9 +18,9 @@ import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
 const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
-/** The minimum step of a scan, which matters when most records are delayed or blocked. */
+/** The minimum number of records per scan step, which matters when most records are delayed or blocked. */
 const SCAN_RECORDS_MIN = 64
-/** A scan pauses at about one write's worth of changed pages, or commits would wait for its end. */
+/** A scan pauses when its changed pages fill about one state write, so commits need not wait for the whole scan. */
 const CHANGED_PAGES_MAX = 128
 
 /** One acquisition drops at most this many in-flight records that are no longer in the log. */
@@ -54,7 +54,7 @@ export class Dispatcher {
     this.#options = options
   }
 
-  /** The end of the records that the group may read. */
+  /** The offset up to which the group may read: the high watermark, or the LSO with read_committed. */
   get endOffset(): number {
     const { replica, settings } = this.#options
     return replica.readableEndOffset(settings().isReadCommitted ? 'committed' : 'uncommitted')
@@ -84,10 +84,10 @@ export class Dispatcher {
       // The records before a corrupt batch are still delivered.
       if (!isUnreadable(error) || delivery.availableCount === 0) throw error
     }
-    const unread = isEveryRecordAvailable ? Math.max(0, this.endOffset - delivery.nextOffset) : 0
+    const unreadCount = isEveryRecordAvailable ? Math.max(0, this.endOffset - delivery.nextOffset) : 0
     return this.#acquireAvailable(
       request,
-      Math.min(countMax, Math.ceil((delivery.availableCount + unread) / memberCount))
+      Math.min(countMax, Math.ceil((delivery.availableCount + unreadCount) / memberCount))
     )
   }
 
@@ -140,18 +140,21 @@ export class Dispatcher {
     }
   }
 
-  #acquireAvailable({ memberHash, bytesMax, isFirst }: AcquireRequest, share: number): Acquisition | null {
+  #acquireAvailable({ memberHash, bytesMax, isFirst }: AcquireRequest, fairShare: number): Acquisition | null {
     const { delivery, log, settings } = this.#options
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
-    const available = Math.min(share, delivery.availableCount)
+    const acquirableCount = Math.min(fairShare, delivery.availableCount)
     const acquired = new AcquiredRecordsBuilder()
-    let countMax = available
+    let countMax = acquirableCount
     let hasLastAttempt = false
     for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
       const isLastAttempt = record.deliveryCount > 0 && record.deliveryCount + 1 >= deliveryCountLimit
-      const allowed = Math.min(countMax, isLastAttempt ? 1 : batchSizeFor(record, available, deliveryCountLimit))
-      if (acquired.count >= allowed || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
+      const countLimit = Math.min(
+        countMax,
+        isLastAttempt ? 1 : batchSizeFor(record, acquirableCount, deliveryCountLimit)
+      )
+      if (acquired.count >= countLimit || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
       const location = this.#find(record, acquired)
       if (location === 'later') break
       if (location === null) {
@@ -162,7 +165,7 @@ export class Dispatcher {
       if (acquired.bytesWith(location) > bytesMax && (acquired.count > 0 || !isFirst)) break
       delivery.acquireNext(memberHash)
       acquired.add(record, location)
-      countMax = allowed
+      countMax = countLimit
       hasLastAttempt = isLastAttempt
     }
     return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: hasLastAttempt }
@@ -180,9 +183,9 @@ export class Dispatcher {
 }
 
 /** Halves the batch on late delivery attempts, so that a poison record does not use up its neighbors' attempts. */
-function batchSizeFor({ deliveryCount }: InFlightRecord, available: number, deliveryCountLimit: number): number {
+function batchSizeFor({ deliveryCount }: InFlightRecord, acquirableCount: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
-  return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))
+  return halvings <= 0 ? acquirableCount : Math.max(1, Math.floor(acquirableCount / 2 ** halvings))
 }
 
 interface AcquiredRange {
@@ -217,8 +220,8 @@ class AcquiredRecordsBuilder {
     if (location.batch !== this.#batch) this.#closeBatch()
     this.#batch = location.batch
     this.#positions.push(location.position)
-    const last = this.#ranges.at(-1)
-    if (last?.lastOffset === offset - 1 && last.deliveryCount === deliveryCount) last.lastOffset = offset
+    const lastRange = this.#ranges.at(-1)
+    if (lastRange?.lastOffset === offset - 1 && lastRange.deliveryCount === deliveryCount) lastRange.lastOffset = offset
     else this.#ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
   }
 

@@ -1,7 +1,7 @@
 // The state of an in-flight record (read from the log, but not yet acknowledged or archived), and its stored format.
 import type { ArchiveCause } from './dead-letter.ts'
 
-/** Times are wall times that include a test's time skips. 0 means "none" in every number but the offset. */
+/** Times are wall-clock times plus any time that a test has skipped. Except in `offset`, 0 means "none". */
 export interface InFlightRecord {
   readonly offset: number
   /** The fingerprint of the record's key. */
@@ -18,7 +18,7 @@ export interface InFlightRecord {
   archiveCause: ArchiveCause | null
 }
 
-/** A hash of 48 bits, never 0. It is stored, so it must not change. Keys that collide only wait for each other. */
+/** A 48-bit hash, never 0. It is stored, so it must not change. A key collision only delays a delivery. */
 export function fingerprint(bytes: Uint8Array): number {
   let low = 0x811c_9dc5
   let high = bytes.length
@@ -59,10 +59,10 @@ export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
   let previous = { offset: 0, sinceMs: 0 }
   for (const record of records) {
     const flags = flagsOf(record)
-    const laterMs = record.sinceMs - previous.sinceMs
+    const deltaMs = record.sinceMs - previous.sinceMs
     write(flags)
     write(record.offset - previous.offset)
-    write(laterMs < 0 ? -2 * laterMs - 1 : 2 * laterMs)
+    write(deltaMs < 0 ? -2 * deltaMs - 1 : 2 * deltaMs)
     if (flags & HAS_KEY) write(record.key)
     if (flags & HAS_BACKOFF) write(record.dueMs)
     if (flags & HAS_COUNT) write(record.deliveryCount)
@@ -73,10 +73,10 @@ export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
 }
 
 function flagsOf({ key, sinceMs, dueMs, deliveryCount, memberHash, archiveCause }: InFlightRecord): number {
-  const due = dueMs === sinceMs ? IS_DELAYED : HAS_BACKOFF
+  const dueFlag = dueMs === sinceMs ? IS_DELAYED : HAS_BACKOFF
   return (
     (key === 0 ? 0 : HAS_KEY) |
-    (dueMs === 0 ? 0 : due) |
+    (dueMs === 0 ? 0 : dueFlag) |
     (deliveryCount === 0 ? 0 : HAS_COUNT) |
     (memberHash === 0 ? 0 : HAS_MEMBER) |
     (ARCHIVE_CAUSES.indexOf(archiveCause) << ARCHIVE_CAUSE_SHIFT)

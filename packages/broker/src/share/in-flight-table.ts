@@ -6,7 +6,7 @@ import { decodePage, encodePage, type InFlightRecord, PAGE_RECORDS_MAX } from '.
 
 /** Pages beyond this number stay encoded, where a record takes a tenth of the memory. */
 const DECODED_PAGES_MAX = 128
-/** A page's record key and header, without the group id. */
+/** The size of the key and header of the record that stores a page, without the group id. */
 const PAGE_OVERHEAD_BYTES = 48
 
 interface Page {
@@ -24,9 +24,9 @@ export class InFlightTable {
   /** The non-empty pages, sorted by offset. */
   readonly #pages: Page[] = []
   /** The unwritten pages by slot, which is a page's reusable storage key. Null marks a deleted page. */
-  readonly #changed = new Map<number, Page | null>()
+  readonly #dirtyPages = new Map<number, Page | null>()
   /** The decoded pages, oldest first. */
-  readonly #decoded = new Set<Page>()
+  readonly #decodedPages = new Set<Page>()
   readonly #freeSlots: number[] = []
   #nextSlot = 0
   #size = 0
@@ -36,7 +36,7 @@ export class InFlightTable {
   }
 
   get changedPages(): number {
-    return this.#changed.size
+    return this.#dirtyPages.size
   }
 
   get first(): InFlightRecord | undefined {
@@ -44,9 +44,9 @@ export class InFlightTable {
     return page === undefined ? undefined : this.#recordsOf(page)[0]
   }
 
-  /** Adds the stored pages, which come by ascending slot, to an empty table. One step per page. */
-  *restore(stored: readonly SharePage[]): Generator<void, void> {
-    for (const { slot, bytes } of stored) {
+  /** Adds the stored pages, sorted by slot, to an empty table. Yields after each page. */
+  *restore(storedPages: readonly SharePage[]): Generator<void, void> {
+    for (const { slot, bytes } of storedPages) {
       if (bytes === null) continue
       const records = decodePage(bytes)
       // The copy keeps the RPC's buffer from being retained.
@@ -66,7 +66,7 @@ export class InFlightTable {
     this.#pages.sort((a, b) => a.fromOffset - b.fromOffset)
   }
 
-  /** The records of the page that has the first record at or above `offset`, from that record on. */
+  /** Returns the first record at or above `offset`, and the records that follow it in its page. */
   pageFrom(offset: number): InFlightRecord[] {
     for (let at = Math.max(0, this.#indexOf(offset)); at < this.#pages.length; at++) {
       const records = this.#recordsOf(this.#pages[at] as Page).filter(record => record.offset >= offset)
@@ -90,7 +90,7 @@ export class InFlightTable {
       const slot = this.#freeSlots.pop() ?? this.#nextSlot++
       page = { slot, fromOffset: record.offset, size: 0, records: [], bytes: null }
       this.#pages.push(page)
-      this.#decoded.add(page)
+      this.#decodedPages.add(page)
     }
     page.size = this.#edit(page).push(record)
     this.#size++
@@ -112,42 +112,42 @@ export class InFlightTable {
   }
 
   /**
-   * The changed pages, up to about `bytesMax`, of which each page takes `keyBytes` more. The pages of one call must be
-   * stored atomically, and the calls in order: every record is then in exactly one stored page.
+   * Returns the dirty pages, up to about `bytesMax`, counting `keyBytes` extra per page. The caller must store each
+   * result atomically and in order, so that every record is in exactly one stored page.
    */
   takeChanges(bytesMax: number, keyBytes: number): SharePage[] {
-    const taken: SharePage[] = []
+    const changes: SharePage[] = []
     let bytes = 0
     const take = (slot: number, page: Page | null): void => {
-      this.#changed.delete(slot)
+      this.#dirtyPages.delete(slot)
       if (page === null) this.#freeSlots.push(slot)
       else page.bytes ??= encodePage(this.#recordsOf(page))
-      taken.push({ slot, bytes: page?.bytes ?? null })
+      changes.push({ slot, bytes: page?.bytes ?? null })
       bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
     }
     // Deletions go first, so that no stored page lies inside the range of a merged one.
-    for (const [slot, page] of this.#changed) if (page === null && bytes < bytesMax) take(slot, null)
-    for (const [slot, page] of this.#changed) {
+    for (const [slot, page] of this.#dirtyPages) if (page === null && bytes < bytesMax) take(slot, null)
+    for (const [slot, page] of this.#dirtyPages) {
       if (page === null || bytes >= bytesMax) break
-      const into = this.#mergeWithPrevious(page)
-      if (into !== null) take(into.slot, into)
-      take(slot, into === null ? page : null)
+      const mergedPage = this.#mergeWithPrevious(page)
+      if (mergedPage !== null) take(mergedPage.slot, mergedPage)
+      take(slot, mergedPage === null ? page : null)
     }
     this.trim()
-    return taken
+    return changes
   }
 
-  /** Releases the objects of the pages that were decoded longest ago. */
+  /** Frees the decoded records of the oldest pages beyond DECODED_PAGES_MAX. */
   trim(): void {
-    for (const page of this.#decoded) {
-      if (this.#decoded.size <= DECODED_PAGES_MAX) return
+    for (const page of this.#decodedPages) {
+      if (this.#decodedPages.size <= DECODED_PAGES_MAX) return
       page.bytes ??= encodePage(this.#recordsOf(page))
       page.records = null
-      this.#decoded.delete(page)
+      this.#decodedPages.delete(page)
     }
   }
 
-  /** Keeps the pages dense where most records finish and a few wait. Returns the page that has the records now. */
+  /** Merges a page into the previous page if both are sparse. Returns the merged page, or null. */
   #mergeWithPrevious(page: Page): Page | null {
     const index = this.#indexOf(page.fromOffset)
     const previous = this.#pages[index - 1]
@@ -159,8 +159,8 @@ export class InFlightTable {
 
   #deletePage(index: number): void {
     const [page] = this.#pages.splice(index, 1) as [Page]
-    this.#decoded.delete(page)
-    this.#changed.set(page.slot, null)
+    this.#decodedPages.delete(page)
+    this.#dirtyPages.set(page.slot, null)
   }
 
   /** The index of the page for `offset`; −1 if the offset is below every page. */
@@ -172,14 +172,14 @@ export class InFlightTable {
   #edit(page: Page): InFlightRecord[] {
     const records = this.#recordsOf(page)
     page.bytes = null
-    this.#changed.set(page.slot, page)
+    this.#dirtyPages.set(page.slot, page)
     return records
   }
 
   #recordsOf(page: Page): InFlightRecord[] {
     if (page.records === null) {
       page.records = decodePage(page.bytes as Uint8Array)
-      this.#decoded.add(page)
+      this.#decodedPages.add(page)
     }
     return page.records
   }

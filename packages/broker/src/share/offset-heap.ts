@@ -13,7 +13,7 @@ export class OffsetHeap {
     return this.#priorities[0] ?? Number.POSITIVE_INFINITY
   }
 
-  /** Takes linear time. Infinity if it is empty. */
+  /** The lowest offset, found in linear time. Infinity if the heap is empty. */
   get lowestOffset(): number {
     return this.#offsets.reduce((lowest, offset) => Math.min(lowest, offset), Number.POSITIVE_INFINITY)
   }
@@ -45,12 +45,12 @@ export class OffsetHeap {
     return first
   }
 
-  /** Rebuilds the heap in place: it never grows into the entries that are still to be read. */
+  /** Removes the offsets below `offset`. Rebuilding in place is safe, as writes never pass the read position. */
   removeBelow(offset: number): void {
     let size = 0
     for (let at = 0; at < this.size; at++) {
-      const each = this.#offsets[at] as number
-      if (each >= offset) this.#insert(size++, this.#priorityAt(at), each)
+      const entryOffset = this.#offsets[at] as number
+      if (entryOffset >= offset) this.#insert(size++, this.#priorityAt(at), entryOffset)
     }
     this.#priorities.length = size
     this.#offsets.length = size

@@ -44,7 +44,7 @@ export class ShareLogReader {
   readonly #replica: Replica
   readonly #cache: WindowCache
   readonly #windows = new Set<ReadWindow>()
-  #latest: ReadWindow | null = null
+  #latestWindow: ReadWindow | null = null
 
   constructor(replica: Replica, cache: WindowCache) {
     this.#replica = replica
@@ -64,7 +64,7 @@ export class ShareLogReader {
     const { batches } = window
     const bytes = batches[firstWhere(batches.length, at => readLastOffset(batches[at] as Buffer, 0) >= offset)]
     if (bytes === undefined) return { first: null, nextOffset: window.nextOffset }
-    // The batch behind a compaction gap may not be committed yet.
+    // The batch after a compaction gap may not be committed yet.
     if (readBaseOffset(bytes, 0) > offset) return { first: null, nextOffset: readBaseOffset(bytes, 0) }
     const nextOffset = readLastOffset(bytes, 0) + 1
     if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
@@ -76,16 +76,16 @@ export class ShareLogReader {
 
   clear(): void {
     for (const window of this.#windows) this.#cache.evict(window)
-    this.#latest = null
+    this.#latestWindow = null
   }
 
   #windowAt(offset: number, mustBeStable: boolean): ReadWindow {
-    const has = ({ fromOffset, nextOffset, lastStableOffset }: ReadWindow): boolean =>
+    const coversOffset = ({ fromOffset, nextOffset, lastStableOffset }: ReadWindow): boolean =>
       fromOffset <= offset && offset < nextOffset && (!mustBeStable || offset < lastStableOffset)
-    const latest = this.#latest
-    if (latest !== null && has(latest) && this.#windows.has(latest)) return latest
-    this.#latest = [...this.#windows].find(has) ?? this.#read(offset)
-    return this.#latest
+    const latestWindow = this.#latestWindow
+    if (latestWindow !== null && coversOffset(latestWindow) && this.#windows.has(latestWindow)) return latestWindow
+    this.#latestWindow = [...this.#windows].find(coversOffset) ?? this.#read(offset)
+    return this.#latestWindow
   }
 
   #read(fromOffset: number): ReadWindow {
@@ -102,10 +102,11 @@ export class ShareLogReader {
   #readRemote(fromOffset: number): WindowRead | null {
     const read = readRemote(this.#replica, fromOffset, READ_LIMITS)
     if (read === null) return null
-    const all = split(Buffer.from(read.batches))
-    // A sole replica uploads a corrupt batch unchanged.
-    const batches = this.#trustedBatches(all)
-    const nextOffset = batches.length < all.length ? readLastOffset(batches.at(-1) as Buffer, 0) + 1 : read.nextOffset
+    const allBatches = splitBatches(Buffer.from(read.batches))
+    // Remote data is validated too: with replication factor 1, a corrupt batch is uploaded unchanged.
+    const batches = this.#validBatches(allBatches)
+    const nextOffset =
+      batches.length < allBatches.length ? readLastOffset(batches.at(-1) as Buffer, 0) + 1 : read.nextOffset
     return { ...read, batches, nextOffset, bytes: read.batches.length }
   }
 
@@ -115,7 +116,7 @@ export class ShareLogReader {
     const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })
     const buffer = Buffer.from(read.buffer ?? [])
     read.release()
-    const batches = this.#trustedBatches(split(buffer))
+    const batches = this.#validBatches(splitBatches(buffer))
     const last = batches.at(-1)
     const nextOffset = last === undefined ? read.nextOffset : readLastOffset(last, 0) + 1
     const hasTransactions = batches.some(batch => isTransactional(batch, 0))
@@ -124,10 +125,10 @@ export class ShareLogReader {
   }
 
   /**
-   * The batches before the first corrupt one, because a wrong flag or offset would skip records for good. The CRC does
-   * not cover a batch's base offset, so that must fit the next batch and the log end.
+   * Returns the batches before the first corrupt batch, whose wrong flag or offset could skip records permanently. The
+   * CRC does not cover the base offset, so offsets are checked against the next batch and the log end offset.
    */
-  #trustedBatches(batches: Buffer[]): Buffer[] {
+  #validBatches(batches: Buffer[]): Buffer[] {
     const { logEndOffset } = this.#replica.log
     for (const [at, batch] of batches.entries()) {
       const next = batches[at + 1]
@@ -136,9 +137,12 @@ export class ShareLogReader {
       const isIntact = readCrc(batch, 0) === computeCrc(batch, 0, batch.length)
       if (isIntact && endOffset <= limit) continue
       if (at > 0) return batches.slice(0, at)
-      throw this.#corrupt(isIntact ? 'its offsets overlap the next batch' : 'CRC mismatch', Math.min(endOffset, limit))
+      throw this.#corruptionError(
+        isIntact ? 'its offsets overlap the next batch' : 'CRC mismatch',
+        Math.min(endOffset, limit)
+      )
     }
-    // The next read checks a last batch that follows a gap.
+    // If the last batch follows an offset gap, leave it to the next read, which can check it against its successor.
     const [previous, last] = batches.slice(-2)
     const followsGap = last !== undefined && readBaseOffset(last, 0) > readLastOffset(previous as Buffer, 0) + 1
     return followsGap ? batches.slice(0, -1) : batches
@@ -154,11 +158,11 @@ export class ShareLogReader {
     } catch (error) {
       if (!(error instanceof MalformedRecords || error instanceof InvalidRecordError)) throw error
       this.#cache.evict(window)
-      throw this.#corrupt(error.message, readLastOffset(bytes, 0) + 1)
+      throw this.#corruptionError(error.message, readLastOffset(bytes, 0) + 1)
     }
   }
 
-  #corrupt(problem: string, endOffset: number): LogCorrupt {
+  #corruptionError(problem: string, endOffset: number): LogCorrupt {
     const replica = this.#replica
     const error = new LogCorrupt({
       path: replica.log.directory,
@@ -174,7 +178,7 @@ export class ShareLogReader {
   }
 }
 
-function split(buffer: Buffer): Buffer[] {
+function splitBatches(buffer: Buffer): Buffer[] {
   const batches: Buffer[] = []
   walkBatches(buffer, (at, sizeBytes) => void batches.push(buffer.subarray(at, at + sizeBytes)))
   return batches
@@ -211,7 +215,7 @@ export class WindowCache {
   readonly #windows = new Set<ReadWindow>()
   #bytes = 0
 
-  /** Adds or enlarges a window, and evicts the oldest others. */
+  /** Adds a window or increases its size, then evicts the oldest other windows while the cache is over its limit. */
   charge(window: ReadWindow, bytes: number): void {
     this.#windows.add(window)
     window.siblings.add(window)

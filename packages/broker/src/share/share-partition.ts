@@ -23,9 +23,9 @@ import { StateWriter } from './state-writer.ts'
 
 /** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
-/** While members wait, a write this often shows whether the group's offsets were reset. */
+/** While members wait, the state is written at this interval to detect a reset of the group's offsets. */
 const CONFIRM_MS = 5_000
-/** If the wall clock steps back further, the state is reloaded, which shortens backoffs that would now be too long. */
+/** A larger backward step of the wall clock reloads the state, which shortens backoffs that would be too long. */
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
@@ -48,9 +48,9 @@ export interface SharePartitionOptions {
   readonly onClosed: () => void
 }
 
-/** A parked ShareFetch request. */
+/** A delayed ShareFetch request that is waiting for records. */
 export interface ShareFetchWaiter {
-  /** The partition may have records, or has closed. */
+  /** Called when the share partition may have records, or has closed. */
   wake(partition: SharePartition): void
 }
 
@@ -70,7 +70,7 @@ export class SharePartition {
   readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
   readonly #relay: DeadLetterRelay
-  /** The parked ShareFetch requests, oldest first. */
+  /** The delayed ShareFetch requests, oldest first. */
   readonly #waiters = new Set<ShareFetchWaiter>()
   #settings: ShareGroupSettings
   /** Null until the state is loaded. */
@@ -81,8 +81,8 @@ export class SharePartition {
   #isWakeScheduled = false
   /** True while reading ahead to count the delayed and blocked records for statistics. */
   #isReadingAhead = false
-  #committedMs = 0
-  #usedMs: number
+  #lastCommitMs = 0
+  #lastUsedMs: number
 
   constructor(options: SharePartitionOptions) {
     const { id, leadership, clock, prng } = options
@@ -98,7 +98,7 @@ export class SharePartition {
     this.#delivery = delivery
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
-    this.#usedMs = clock.monotonicMs()
+    this.#lastUsedMs = clock.monotonicMs()
     const context = { name, delivery, log, replica, clock, prng, settings, probe }
     this.#dispatcher = new Dispatcher(context)
     this.#relay = new DeadLetterRelay({
@@ -124,7 +124,7 @@ export class SharePartition {
     return this.#closedBy
   }
 
-  /** A new member may follow an offset reset, which only a write reveals. */
+  /** Also writes the state, to detect whether the group's offsets were reset before the member joined. */
   addSession(session: object): void {
     this.sessions.add(session)
     if (this.#writer !== null) void this.commit()
@@ -151,20 +151,20 @@ export class SharePartition {
     if (acquisition !== null && 'count' in acquisition) {
       this.#probe.delivered(acquisition.count)
       this.leadership.replica.probe.consumed(acquisition.count, acquisition.records.length, -1)
-    } else if (this.#delivery.now.monotonicMs - this.#committedMs >= CONFIRM_MS) void this.commit()
-    this.#changed()
+    } else if (this.#delivery.now.monotonicMs - this.#lastCommitMs >= CONFIRM_MS) void this.commit()
+    this.#onStateChanged()
     return acquisition
   }
 
   /** Call only after loading. Success must not be reported before `commit` has succeeded. */
   acknowledge(memberHash: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
     if (!this.#advance()) return this.#closedBy
-    const renews = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
-    if (renews && !this.#settings.isRenewEnabled) {
+    const hasRenewal = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
+    if (hasRenewal && !this.#settings.isRenewEnabled) {
       return { errorName: 'INVALID_RECORD_STATE', message: 'share.renew.acknowledge.enable is false for this group' }
     }
     const error = acknowledge(this.#delivery, memberHash, batches)
-    this.#changed()
+    this.#onStateChanged()
     return error
   }
 
@@ -172,13 +172,13 @@ export class SharePartition {
   releaseAll(memberHash: number, isDisconnect: boolean): void {
     if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
     this.#delivery.releaseAll(memberHash)
-    this.#changed()
+    this.#onStateChanged()
   }
 
   /** Resolves with null when all changes so far are committed, and no other leader has loaded the state. */
   async commit(): Promise<ShareError | null> {
     if (this.#writer === null) return this.#closedBy
-    this.#committedMs = this.#delivery.now.monotonicMs
+    this.#lastCommitMs = this.#delivery.now.monotonicMs
     const error = await this.#writer.commit()
     return error === null ? null : shareErrorOf(error)
   }
@@ -187,10 +187,10 @@ export class SharePartition {
   async stats(ownerId: string | null): Promise<SharePartitionStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
-    this.#usedMs = this.#delivery.now.monotonicMs
+    this.#lastUsedMs = this.#delivery.now.monotonicMs
     this.#isReadingAhead = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
     this.#readAhead()
-    this.#changed()
+    this.#onStateChanged()
     return this.#delivery.stats()
   }
 
@@ -212,7 +212,7 @@ export class SharePartition {
 
   /** Processes expired locks and delays, and starts the resulting writes. */
   catchUp(): void {
-    if (this.#advance()) this.#changed()
+    if (this.#advance()) this.#onStateChanged()
   }
 
   close(error: ShareError): void {
@@ -242,7 +242,7 @@ export class SharePartition {
       if (this.#closedBy !== null) return
       const onWritten = (error: Error | null): void => (error === null ? this.#scheduleWaiters() : this.#fail(error))
       this.#writer = new StateWriter({ id, ...owner, delivery, store, stored, writeBytesMax, onWritten })
-      this.#committedMs = clock.monotonicMs()
+      this.#lastCommitMs = clock.monotonicMs()
       this.catchUp()
     } catch (error) {
       this.#fail(error as Error)
@@ -282,7 +282,7 @@ export class SharePartition {
       settings.isKeyOrdered !== this.#settings.isKeyOrdered ||
       now.wallMs < this.#delivery.now.wallMs - CLOCK_STEP_MS_MAX
     ) {
-      this.close(UNLOADED)
+      this.close(UNLOADED_ERROR)
       return false
     }
     this.#settings = settings
@@ -293,7 +293,7 @@ export class SharePartition {
   }
 
   /** Starts the writes, deliveries and timers that a state change requires. */
-  #changed(): void {
+  #onStateChanged(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
     this.#relay.start()
     this.#scheduleWaiters()
@@ -309,9 +309,9 @@ export class SharePartition {
     this.#timerMs = Number.POSITIVE_INFINITY
     if (!this.#advance()) return
     const { now, lockCount, archiving } = this.#delivery
-    if (this.sessions.size + lockCount + archiving.size > 0) this.#usedMs = now.monotonicMs
-    if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
-    else this.close(UNLOADED)
+    if (this.sessions.size + lockCount + archiving.size > 0) this.#lastUsedMs = now.monotonicMs
+    if (now.monotonicMs - this.#lastUsedMs < IDLE_MS_MAX) this.#onStateChanged()
+    else this.close(UNLOADED_ERROR)
   }
 
   /** Waiters run at the end of the event loop turn, never during a change of the state or of the high watermark. */
@@ -329,10 +329,10 @@ export class SharePartition {
     }
     if (this.#isReadingAhead && this.#advance()) {
       this.#readAhead()
-      this.#changed()
+      this.#onStateChanged()
     }
     this.#isWakeScheduled = false
-    // One round reads a bounded part of the log. Without progress, another one would only spin.
+    // Each round reads a bounded part of the log. Schedule another round only after progress, to avoid a busy loop.
     if (this.#delivery.nextOffset !== nextOffset || this.#delivery.availableCount !== availableCount)
       this.#scheduleWaiters()
   }
@@ -349,7 +349,7 @@ export class SharePartition {
   }
 }
 
-const UNLOADED: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
+const UNLOADED_ERROR: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
 
 /** The errors that normally follow an offset reset, a deletion, a failover or a shutdown. */
 const EXPECTED_ERRORS: ReadonlySet<string> = new Set([
@@ -367,17 +367,17 @@ function shareErrorOf(error: Error): ShareError {
 }
 
 /** The offset at which reading resumes after the state is loaded. Throws log read errors (see `isUnreadable`). */
-function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGroupSettings): number {
-  if (stored.startOffset < 0) return initialOffset(replica, settings)
-  // After an unclean election, other records can have the offsets of finished ones.
-  const endOffset = stored.leaderEpoch < 0 ? -1 : epochEnd(replica, stored.leaderEpoch).endOffset
-  return Math.min(stored.nextOffset, endOffset < 0 ? replica.log.logEndOffset : endOffset)
+function resumeOffset(replica: Replica, progress: ShareProgress, settings: ShareGroupSettings): number {
+  if (progress.startOffset < 0) return initialOffset(replica, settings)
+  // After an unclean leader election, new records can reuse offsets that were already acknowledged.
+  const endOffset = progress.leaderEpoch < 0 ? -1 : epochEnd(replica, progress.leaderEpoch).endOffset
+  return Math.min(progress.nextOffset, endOffset < 0 ? replica.log.logEndOffset : endOffset)
 }
 
 function initialOffset(replica: Replica, { offsetReset, isReadCommitted }: ShareGroupSettings): number {
   if (offsetReset === 'earliest') return replica.clientLogStart
   const endOffset = replica.readableEndOffset(isReadCommitted ? 'committed' : 'uncommitted')
   if (offsetReset === 'latest') return endOffset
-  const found = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
-  return Math.min(found?.offset ?? endOffset, endOffset)
+  const timestampMatch = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
+  return Math.min(timestampMatch?.offset ?? endOffset, endOffset)
 }

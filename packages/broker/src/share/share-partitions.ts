@@ -19,7 +19,7 @@ export class SharePartitions {
   readonly settingsOf: SharePartitionOptions['settingsOf']
   readonly #options: SharePartitionsOptions
   readonly #cache = new WindowCache()
-  readonly #loaded = new Map<Leadership, Map<string, SharePartition>>()
+  readonly #byLeadership = new Map<Leadership, Map<string, SharePartition>>()
   #isClosed = false
 
   constructor(options: SharePartitionsOptions) {
@@ -30,19 +30,21 @@ export class SharePartitions {
   /** Returns the share partition, and starts loading it if necessary. */
   open(id: SharePartitionId): SharePartition | NotLeaderError {
     const { groupId, topicId, partition } = id
-    const leadership = this.#isClosed ? STOPPING.errorName : this.#options.partitions.leaderById(topicId, partition)
+    const leadership = this.#isClosed
+      ? SHUTDOWN_ERROR.errorName
+      : this.#options.partitions.leaderById(topicId, partition)
     if (typeof leadership === 'string') return leadership
-    const groups = this.#loaded.get(leadership) ?? new Map<string, SharePartition>()
-    const present = groups.get(groupId)
-    if (present !== undefined) return present
+    const groups = this.#byLeadership.get(leadership) ?? new Map<string, SharePartition>()
+    const existingPartition = groups.get(groupId)
+    if (existingPartition !== undefined) return existingPartition
     const onClosed = (): void => {
       groups.delete(groupId)
-      if (groups.size === 0) this.#loaded.delete(leadership)
+      if (groups.size === 0) this.#byLeadership.delete(leadership)
     }
-    const own = { id: { groupId, topicId, partition }, leadership, cache: this.#cache, onClosed }
-    const created = new SharePartition({ ...this.#options, ...own })
-    this.#loaded.set(leadership, groups.set(groupId, created))
-    return created
+    const partitionOptions = { id: { groupId, topicId, partition }, leadership, cache: this.#cache, onClosed }
+    const sharePartition = new SharePartition({ ...this.#options, ...partitionOptions })
+    this.#byLeadership.set(leadership, groups.set(groupId, sharePartition))
+    return sharePartition
   }
 
   /** `ownerId` is the owner that the coordinator has stored. Rejects with DataAccessError. */
@@ -54,24 +56,24 @@ export class SharePartitions {
       await partition.settled
       const stats = await partition.stats(ownerId)
       if (stats !== null) return stats
-      const { errorName, message } = partition.closedBy ?? STOPPING
+      const { errorName, message } = partition.closedBy ?? SHUTDOWN_ERROR
       if (attempt === 2) throw new DataAccessError(errorName, message ?? 'the partition has another leader')
     }
   }
 
-  /** Called after a time skip. */
+  /** Processes expired locks and delays after a test has advanced broker time. */
   catchUp(): void {
-    for (const partition of this.#all()) partition.catchUp()
+    for (const partition of this.#allPartitions()) partition.catchUp()
   }
 
   close(): void {
     this.#isClosed = true
-    for (const partition of this.#all()) partition.close(STOPPING)
+    for (const partition of this.#allPartitions()) partition.close(SHUTDOWN_ERROR)
   }
 
-  #all(): SharePartition[] {
-    return [...this.#loaded.values()].flatMap(groups => [...groups.values()])
+  #allPartitions(): SharePartition[] {
+    return [...this.#byLeadership.values()].flatMap(groups => [...groups.values()])
   }
 }
 
-const STOPPING = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the broker is stopping' } as const
+const SHUTDOWN_ERROR = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the broker is stopping' } as const

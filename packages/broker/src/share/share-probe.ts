@@ -1,4 +1,4 @@
-// What share partitions report to metrics and the log.
+// The events and statistics that share partitions report for metrics and logging.
 
 export interface SharePartitionName {
   readonly groupId: string
@@ -15,7 +15,7 @@ export type RecordOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'delet
 /** Why a record will be redelivered. */
 export type RetryCause = 'released' | 'lock_expired' | 'session_closed'
 
-/** The probe of one share partition. */
+/** Receives the events of one share partition. */
 export interface SharePartitionProbe {
   delivered(count: number): void
   finished(outcome: RecordOutcome, count: number): void

@@ -20,20 +20,20 @@ export interface StateStore {
 export interface StateClientOptions {
   readonly clock: Clock
   readonly router: Router
-  /** −1 if the group's partition has no leader. */
+  /** Returns the broker id of the group's coordinator, or −1 if there is none. */
   readonly coordinatorOf: (groupId: string) => number
   readonly load: (brokerId: number, request: ShareLoad) => Promise<ShareLoaded>
   readonly write: (brokerId: number, writes: readonly ShareWrite[]) => Promise<readonly string[]>
 }
 
-interface Pending {
+interface PendingWrite {
   readonly write: ShareWrite
   readonly resolve: (error: DataAccessError | null) => void
 }
 
 export class StateClient implements StateStore {
   readonly #options: StateClientOptions
-  #waiting: (() => Pending)[] = []
+  #queuedWrites: (() => PendingWrite)[] = []
 
   constructor(options: StateClientOptions) {
     this.#options = options
@@ -51,35 +51,35 @@ export class StateClient implements StateStore {
   }
 
   write(take: () => ShareWrite): Promise<DataAccessError | null> {
-    if (this.#waiting.length === 0) afterTurn(this.#options.clock, () => this.#sendAll())
-    return new Promise(resolve => void this.#waiting.push(() => ({ write: take(), resolve })))
+    if (this.#queuedWrites.length === 0) afterTurn(this.#options.clock, () => this.#sendAll())
+    return new Promise(resolve => void this.#queuedWrites.push(() => ({ write: take(), resolve })))
   }
 
   /** A request has the writes of one group, so that an unavailable coordinator delays no other group. */
   #sendAll(): void {
-    const pending = this.#waiting.splice(0).map(take => take())
-    for (const [groupId, all] of Map.groupBy(pending, ({ write }) => write.groupId)) {
-      let part: Pending[] = []
+    const pendingWrites = this.#queuedWrites.splice(0).map(take => take())
+    for (const [groupId, groupWrites] of Map.groupBy(pendingWrites, ({ write }) => write.groupId)) {
+      let requestWrites: PendingWrite[] = []
       let bytes = 0
-      for (const each of all) {
-        part.push(each)
+      for (const each of groupWrites) {
+        requestWrites.push(each)
         for (const page of each.write.pages) bytes += page.bytes?.length ?? 0
-        if (bytes < REQUEST_BYTES_MAX && each !== all.at(-1)) continue
-        void this.#send(groupId, part)
-        part = []
+        if (bytes < REQUEST_BYTES_MAX && each !== groupWrites.at(-1)) continue
+        void this.#send(groupId, requestWrites)
+        requestWrites = []
         bytes = 0
       }
     }
   }
 
-  async #send(groupId: string, pending: readonly Pending[]): Promise<void> {
+  async #send(groupId: string, pendingWrites: readonly PendingWrite[]): Promise<void> {
     const { router, write } = this.#options
     const outcomes = await router.each(
-      pending.map(each => each.write),
+      pendingWrites.map(each => each.write),
       this.#route(groupId),
       async (brokerId, writes) => ((await write(brokerId, writes)) as readonly ErrorName[]).map(errorOf)
     )
-    for (const [at, { resolve }] of pending.entries()) resolve(outcomes[at] as DataAccessError | null)
+    for (const [at, { resolve }] of pendingWrites.entries()) resolve(outcomes[at] as DataAccessError | null)
   }
 
   #route(groupId: string): Route<unknown> {

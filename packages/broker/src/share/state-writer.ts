@@ -22,8 +22,8 @@ export class StateWriter {
   readonly #options: StateWriterOptions
   #progress: ShareProgress
   #sequence = 0
-  /** The commit that all changes since the last write wait for. */
-  #next: Commit | null = null
+  /** The commit that will cover all changes made since the last write. */
+  #nextCommit: Commit | null = null
   #isWriting = false
   #failure: DataAccessError | null = null
 
@@ -43,7 +43,7 @@ export class StateWriter {
    */
   commit(): Promise<DataAccessError | null> {
     if (this.#failure !== null) return Promise.resolve(this.#failure)
-    const { promise } = (this.#next ??= Promise.withResolvers())
+    const { promise } = (this.#nextCommit ??= Promise.withResolvers())
     if (!this.#isWriting) void this.#run()
     return promise
   }
@@ -51,22 +51,22 @@ export class StateWriter {
   async #run(): Promise<void> {
     const { store, onWritten } = this.#options
     this.#isWriting = true
-    while (this.#next !== null && this.#failure === null) {
-      const taken: { commit: Commit | null } = { commit: null }
+    while (this.#nextCommit !== null && this.#failure === null) {
+      const inFlightWrite: { commit: Commit | null } = { commit: null }
       this.#failure = await store.write(() => {
-        const write = this.#take()
-        if (!this.hasChanges) [taken.commit, this.#next] = [this.#next, null]
+        const write = this.#buildWrite()
+        if (!this.hasChanges) [inFlightWrite.commit, this.#nextCommit] = [this.#nextCommit, null]
         return write
       })
-      taken.commit?.resolve(this.#failure)
+      inFlightWrite.commit?.resolve(this.#failure)
       onWritten(this.#failure)
     }
-    this.#next?.resolve(this.#failure)
+    this.#nextCommit?.resolve(this.#failure)
     this.#isWriting = false
   }
 
-  /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a record below it. */
-  #take(): ShareWrite {
+  /** The stored `nextOffset` advances only with the last dirty page, so no stored state omits a record below it. */
+  #buildWrite(): ShareWrite {
     const { id, ownerId, leaderEpoch, delivery, writeBytesMax } = this.#options
     const { table } = delivery
     const pages = table.takeChanges(writeBytesMax(), Buffer.byteLength(id.groupId))

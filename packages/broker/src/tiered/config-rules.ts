@@ -9,7 +9,8 @@ export function configRules(
   tiering: TieringPolicy
 ): Pick<ControllerOptions, 'configProblem' | 'configChanges'> {
   return {
-    configProblem: (own, topic) => validateTopicConfigs(own)[0]?.message ?? tiering.topicProblem(topic, own),
+    configProblem: (configs, topic) =>
+      validateTopicConfigs(configs)[0]?.message ?? tiering.topicProblem(topic, configs),
     configChanges(alteration, current) {
       const changes = options.configChanges(alteration, current)
       const problem = 'errorCode' in changes ? null : tiering.alterationProblem(alteration, changes)

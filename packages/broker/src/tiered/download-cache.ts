@@ -4,16 +4,16 @@ import type { FetchWatcher } from '../replica/fetch-watchers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 
 const DOWNLOADS_MAX = 32
-/** Read-ahead leaves the other connections, and half of the cache, to readers that wait. */
+/** Limits read-ahead, so that the other connections and half of the cache stay free for waiting readers. */
 const AHEAD_DOWNLOADS_MAX = 24
 export const AHEAD_SHARE = 0.5
-/** An awaited download is not evicted for this long, or readers could evict each other's data forever. */
-const HOLD_MS = 5_000
+/** A download that a reader waits for is not evicted for this long, or readers could evict each other forever. */
+const EVICTION_GRACE_MS = 5_000
 /** The first read shortens the protection from eviction to this time. */
-const USED_HOLD_MS = 1_000
+const READ_EVICTION_GRACE_MS = 1_000
 /** A queued download expires this long after its last request. */
 const QUEUED_MS_MAX = 10_000
-/** Each read refreshes the reader's whole window, so older data belongs to a reader that has stopped or is slow. */
+/** Read-ahead data unused for this long may be evicted: an active reader touches its whole window on each read. */
 const ABANDONED_MS = 1_000
 const IDLE_MS_MAX = 30_000
 const BACKOFF_MS_MIN = 100
@@ -32,7 +32,7 @@ export interface Download<T> {
 
 export interface DownloadCacheOptions {
   readonly clock: Clock
-  /** A larger download is admitted only into an empty cache. */
+  /** The cache size limit. A download that exceeds it is admitted only into an empty cache. */
   readonly bytesMax: number
   readonly bytesPerSecond: () => number
 }
@@ -48,9 +48,9 @@ interface Entry<T> {
   /** When the protection from eviction ends or, after a failure, the backoff. */
   untilMs: number
   failures: number
-  /** Reused, because a fetch of thousands of cold partitions would otherwise capture a stack trace for each. */
+  /** The error is reused, or a fetch of thousands of uncached partitions would capture a stack trace for each. */
   miss: RemoteMiss | null
-  /** Only for read-ahead, which is not retried. */
+  /** The failure callback of a read-ahead download, which is not retried. Null for other downloads. */
   readonly onFailed: (() => void) | null
 }
 
@@ -60,18 +60,18 @@ export class DownloadCache<T extends object> {
   readonly #options: DownloadCacheOptions
   readonly #byId = new Map<string, Entry<T>>()
   // Each entry is in one of these sets, the oldest first.
-  readonly #queued = new Set<Entry<T>>()
-  readonly #loading = new Set<Entry<T>>()
-  readonly #unread = new Set<Entry<T>>()
-  readonly #released = new Set<Entry<T>>()
-  readonly #backingOff = new Set<Entry<T>>()
+  readonly #queuedEntries = new Set<Entry<T>>()
+  readonly #loadingEntries = new Set<Entry<T>>()
+  readonly #unreadEntries = new Set<Entry<T>>()
+  readonly #releasedEntries = new Set<Entry<T>>()
+  readonly #backoffEntries = new Set<Entry<T>>()
   /** Failed entries whose backoff has ended. The next read queues them again. */
-  readonly #failed = new Set<Entry<T>>()
+  readonly #failedEntries = new Set<Entry<T>>()
   #releasedBytes = 0
   #throttledUntilMs = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
-  #sweptMs = Number.NEGATIVE_INFINITY
+  #lastSweepMs = Number.NEGATIVE_INFINITY
   #isStopped = false
 
   constructor(options: DownloadCacheOptions) {
@@ -81,19 +81,19 @@ export class DownloadCache<T extends object> {
   /** Throws RemoteMiss unless the value is cached; the download then continues whether or not the reader waits. */
   get(id: string, downloadOf: () => Download<T>): T {
     if (this.#isStopped) throw new RemoteMiss(new Error('the broker is stopping'), null)
-    const known = this.#byId.get(id)
-    const entry = known ?? this.#add(downloadOf(), null)
+    const existingEntry = this.#byId.get(id)
+    const entry = existingEntry ?? this.#add(downloadOf(), null)
     this.#touch(entry)
     if (entry.value !== null) {
-      if (entry.isAwaited) entry.untilMs = Math.min(entry.untilMs, entry.usedMs + USED_HOLD_MS)
+      if (entry.isAwaited) entry.untilMs = Math.min(entry.untilMs, entry.usedMs + READ_EVICTION_GRACE_MS)
       entry.isAwaited = false
       return entry.value
     }
     entry.isAwaited = true
-    if (known === undefined || this.#failed.delete(entry)) {
+    if (existingEntry === undefined || this.#failedEntries.delete(entry)) {
       // A restored segment may have been copied to another store since the last attempt.
-      if (known !== undefined) entry.download = downloadOf()
-      this.#queued.add(entry)
+      if (existingEntry !== undefined) entry.download = downloadOf()
+      this.#queuedEntries.add(entry)
       this.#startQueued()
     }
     entry.miss ??= new RemoteMiss(null, entry.watchers)
@@ -110,14 +110,14 @@ export class DownloadCache<T extends object> {
   /** Marks an entry as read, so that it is among the first to be evicted. */
   release(id: string): void {
     const entry = this.#byId.get(id)
-    if (entry === undefined || !this.#unread.has(entry)) return
+    if (entry === undefined || !this.#unreadEntries.has(entry)) return
     this.#release(entry)
-    if (this.#queued.size > 0) this.#startQueued()
+    if (this.#queuedEntries.size > 0) this.#startQueued()
   }
 
   /** Starts a read-ahead download. Returns false if the cache is busy, or would have to evict unread data. */
   readAhead(download: Download<T>, onFailed: () => void): boolean {
-    const isBusy = this.#queued.size > 0 || this.#loading.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
+    const isBusy = this.#queuedEntries.size > 0 || this.#loadingEntries.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
     if (this.#isStopped || isBusy || !this.#fitsAhead(download.sizeBytes)) return false
     if (!this.#evictFor(download.sizeBytes)) return false
     void this.#load(this.#add(download, onFailed))
@@ -143,8 +143,8 @@ export class DownloadCache<T extends object> {
   }
 
   #release(entry: Entry<T>): void {
-    this.#unread.delete(entry)
-    this.#released.add(entry)
+    this.#unreadEntries.delete(entry)
+    this.#releasedEntries.add(entry)
     this.#releasedBytes += entry.download.sizeBytes
   }
 
@@ -153,7 +153,7 @@ export class DownloadCache<T extends object> {
     const { bytesMax, clock } = this.#options
     const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * AHEAD_SHARE
     const nowMs = clock.monotonicMs()
-    for (const entry of this.#unread) {
+    for (const entry of this.#unreadEntries) {
       if (fits()) return true
       if (entry.untilMs <= nowMs && nowMs - entry.usedMs > ABANDONED_MS) this.#release(entry)
     }
@@ -162,29 +162,30 @@ export class DownloadCache<T extends object> {
 
   #touch(entry: Entry<T>): void {
     entry.usedMs = this.#options.clock.monotonicMs()
-    if (this.#released.delete(entry)) this.#released.add(entry)
-    else if (this.#unread.delete(entry)) this.#unread.add(entry)
+    if (this.#releasedEntries.delete(entry)) this.#releasedEntries.add(entry)
+    else if (this.#unreadEntries.delete(entry)) this.#unreadEntries.add(entry)
   }
 
   #remove(entry: Entry<T>): void {
     const { ids, sizeBytes } = entry.download
     for (const id of ids) this.#byId.delete(id)
-    const wasReleased = this.#released.delete(entry)
+    const wasReleased = this.#releasedEntries.delete(entry)
     if (wasReleased) this.#releasedBytes -= sizeBytes
-    if (wasReleased || this.#unread.delete(entry) || this.#loading.delete(entry)) this.sizeBytes -= sizeBytes
-    for (const set of [this.#queued, this.#backingOff, this.#failed]) set.delete(entry)
+    if (wasReleased || this.#unreadEntries.delete(entry) || this.#loadingEntries.delete(entry))
+      this.sizeBytes -= sizeBytes
+    for (const set of [this.#queuedEntries, this.#backoffEntries, this.#failedEntries]) set.delete(entry)
     wake(entry)
   }
 
   #evictFor(sizeBytes: number): boolean {
     const { bytesMax, clock } = this.#options
     const fits = (): boolean => this.sizeBytes === 0 || this.sizeBytes + sizeBytes <= bytesMax
-    for (const entry of this.#released) {
+    for (const entry of this.#releasedEntries) {
       if (fits()) return true
       this.#remove(entry)
     }
     const nowMs = clock.monotonicMs()
-    for (const entry of this.#unread) {
+    for (const entry of this.#unreadEntries) {
       if (fits()) return true
       if (entry.untilMs <= nowMs) this.#remove(entry)
     }
@@ -193,8 +194,8 @@ export class DownloadCache<T extends object> {
 
   #startQueued(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    for (const entry of this.#queued) {
-      if (this.#loading.size >= DOWNLOADS_MAX || this.#isThrottled) break
+    for (const entry of this.#queuedEntries) {
+      if (this.#loadingEntries.size >= DOWNLOADS_MAX || this.#isThrottled) break
       if (nowMs - entry.usedMs > QUEUED_MS_MAX) this.#remove(entry)
       else if (this.#evictFor(entry.download.sizeBytes)) void this.#load(entry)
       else break
@@ -205,8 +206,8 @@ export class DownloadCache<T extends object> {
   async #load(entry: Entry<T>): Promise<void> {
     const { clock, bytesPerSecond } = this.#options
     const { download } = entry
-    this.#queued.delete(entry)
-    this.#loading.add(entry)
+    this.#queuedEntries.delete(entry)
+    this.#loadingEntries.add(entry)
     this.sizeBytes += download.sizeBytes
     // Up to a second of unused quota is kept.
     const fromMs = Math.max(this.#throttledUntilMs, clock.monotonicMs() - 1000)
@@ -216,12 +217,12 @@ export class DownloadCache<T extends object> {
     } catch (error) {
       if (++entry.failures >= FAILURES_REPORTED) entry.miss = new RemoteMiss(error as Error, entry.watchers)
     }
-    if (!this.#loading.delete(entry)) return
+    if (!this.#loadingEntries.delete(entry)) return
     if (entry.value === null) this.#fail(entry)
     else {
       entry.usedMs = clock.monotonicMs()
-      entry.untilMs = entry.isAwaited ? entry.usedMs + HOLD_MS : 0
-      this.#unread.add(entry)
+      entry.untilMs = entry.isAwaited ? entry.usedMs + EVICTION_GRACE_MS : 0
+      this.#unreadEntries.add(entry)
     }
     wake(entry)
     this.#startQueued()
@@ -230,19 +231,19 @@ export class DownloadCache<T extends object> {
   #fail(entry: Entry<T>): void {
     this.sizeBytes -= entry.download.sizeBytes
     if (entry.onFailed !== null) {
-      // Readers then request single chunks, so one corrupt chunk does not withhold its neighbors.
+      // Readers then request single chunks, so that one corrupt chunk does not make its neighbors unreadable.
       this.#remove(entry)
       return entry.onFailed()
     }
     const backoffMs = Math.min(BACKOFF_MS_MIN * 2 ** (entry.failures - 1), BACKOFF_MS_MAX)
     entry.untilMs = this.#options.clock.monotonicMs() + backoffMs
-    this.#backingOff.add(entry)
+    this.#backoffEntries.add(entry)
   }
 
   #scheduleTick(): void {
     if (this.#byId.size === 0 || this.#isStopped) return
     const { clock } = this.#options
-    const delayMs = this.#queued.size + this.#backingOff.size > 0 ? POLL_MS : QUEUED_MS_MAX
+    const delayMs = this.#queuedEntries.size + this.#backoffEntries.size > 0 ? POLL_MS : QUEUED_MS_MAX
     const dueMs = clock.monotonicMs() + delayMs
     if (dueMs >= this.#timerMs) return
     this.#timer?.cancel()
@@ -253,22 +254,22 @@ export class DownloadCache<T extends object> {
   #tick(): void {
     const nowMs = this.#options.clock.monotonicMs()
     this.#timerMs = Number.POSITIVE_INFINITY
-    for (const entry of this.#backingOff) {
+    for (const entry of this.#backoffEntries) {
       if (entry.untilMs > nowMs) continue
-      this.#backingOff.delete(entry)
-      this.#failed.add(entry)
+      this.#backoffEntries.delete(entry)
+      this.#failedEntries.add(entry)
       wake(entry)
     }
-    if (nowMs - this.#sweptMs >= QUEUED_MS_MAX) {
-      this.#sweptMs = nowMs
-      for (const set of [this.#released, this.#unread, this.#failed])
+    if (nowMs - this.#lastSweepMs >= QUEUED_MS_MAX) {
+      this.#lastSweepMs = nowMs
+      for (const set of [this.#releasedEntries, this.#unreadEntries, this.#failedEntries])
         for (const entry of set) if (nowMs - entry.usedMs > IDLE_MS_MAX) this.#remove(entry)
     }
     this.#startQueued()
   }
 }
 
-/** In a microtask, because watchers call back into the cache. */
+/** Wakes the watchers in a microtask, because they call back into the cache. */
 function wake({ watchers }: Pick<Entry<unknown>, 'watchers'>): void {
   for (const watcher of watchers) void Promise.resolve().then(() => watcher.wake())
   watchers.clear()

@@ -14,7 +14,7 @@ type Without<T, Key extends PropertyKey> = T extends unknown ? Omit<T, Key> : ne
 /** A change without the partition and epoch, which the leadership provides. */
 export type LeaderChange = Without<RemoteChange, 'topicId' | 'index' | 'leaderEpoch'>
 
-interface Pending {
+interface PendingChange {
   readonly leadership: Leadership
   readonly decide: () => LeaderChange | null
   readonly resolve: (result: ErrorName) => void
@@ -23,7 +23,7 @@ interface Pending {
 export class RemoteCommits {
   readonly #controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly #sleeper: Sleeper
-  #pending: Pending[] = []
+  #pendingChanges: PendingChange[] = []
   #isSending = false
 
   constructor(controller: Pick<Commands, 'image' | 'execute' | 'applied'>, sleeper: Sleeper) {
@@ -32,33 +32,33 @@ export class RemoteCommits {
   }
 
   /**
-   * Resolves when the replica shows the outcome. `decide` is called for each attempt; null: nothing is left to change.
-   * After an error, an earlier attempt may still have been committed.
+   * Resolves once the outcome is applied to the local replica. `decide` is called for each attempt, and returns null if
+   * nothing is left to change. After an error, an earlier attempt may still have been committed.
    */
   commit(leadership: Leadership, decide: () => LeaderChange | null): Promise<ErrorName> {
     const { promise, resolve } = Promise.withResolvers<ErrorName>()
-    this.#pending.push({ leadership, decide, resolve })
+    this.#pendingChanges.push({ leadership, decide, resolve })
     if (!this.#isSending) void this.#sendAll()
     return promise
   }
 
   async #sendAll(): Promise<void> {
     this.#isSending = true
-    // Collects the changes of the current turn.
+    // Wait, to batch all changes of the current event loop turn.
     await this.#sleeper.sleep(0)
-    while (this.#pending.length > 0) {
+    while (this.#pendingChanges.length > 0) {
       const { batch, changes } = this.#takeBatch()
       if (batch.length === 0) continue
       const results = await this.#send(changes)
       if (results === null) {
-        this.#pending = [...batch, ...this.#pending]
+        this.#pendingChanges = [...batch, ...this.#pendingChanges]
         await this.#sleeper.sleep(RETRY_MS)
       } else for (const [at, { resolve }] of batch.entries()) resolve(results[at] as ErrorName)
     }
     this.#isSending = false
   }
 
-  /** Null: the outcome is unknown. */
+  /** Resolves with the result of each change, or with null if the outcome is unknown. */
   async #send(changes: readonly RemoteChange[]): Promise<readonly ErrorName[] | null> {
     try {
       const results = await changeRemoteLogs(this.#controller, changes)
@@ -70,24 +70,25 @@ export class RemoteCommits {
     }
   }
 
-  /** At most one change per partition. */
-  #takeBatch(): { readonly batch: readonly Pending[]; readonly changes: readonly RemoteChange[] } {
-    const taken = new Map<Leadership, Pending>()
+  /** Dequeues the next batch, with at most one change per partition. */
+  #takeBatch(): { readonly batch: readonly PendingChange[]; readonly changes: readonly RemoteChange[] } {
+    const batchByLeadership = new Map<Leadership, PendingChange>()
     const changes: RemoteChange[] = []
-    for (const pending of this.#pending.splice(0)) {
-      const { leadership, decide, resolve } = pending
+    for (const pendingChange of this.#pendingChanges.splice(0)) {
+      const { leadership, decide, resolve } = pendingChange
       if (leadership.endedBy !== null || this.#sleeper.isStopped) resolve('NOT_LEADER_OR_FOLLOWER')
-      else if (taken.has(leadership) || taken.size >= CHANGES_PER_BATCH) this.#pending.push(pending)
+      else if (batchByLeadership.has(leadership) || batchByLeadership.size >= CHANGES_PER_BATCH)
+        this.#pendingChanges.push(pendingChange)
       else {
         const change = decide()
         const { topicId, index } = leadership.replica
         if (change === null) resolve('NONE')
         else {
-          taken.set(leadership, pending)
+          batchByLeadership.set(leadership, pendingChange)
           changes.push({ topicId, index, leaderEpoch: leadership.epoch, ...change })
         }
       }
     }
-    return { batch: [...taken.values()], changes }
+    return { batch: [...batchByLeadership.values()], changes }
   }
 }

@@ -3,7 +3,7 @@ import type { RemoteSegment } from '../metadata/remote-table.ts'
 import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
 import { chunksOf, type OpenSegment, type SegmentCache, segmentsOf } from './segment-cache.ts'
 
-/** The index downloads that one count starts. The next count continues. */
+/** The maximum number of index downloads that one call of `count` starts. Later calls start the rest. */
 const DOWNLOADS_MAX = 8
 
 interface Counts {
@@ -14,13 +14,13 @@ interface Counts {
 export class RemoteCounts {
   readonly #cache: SegmentCache
   /** The counts of whole segments outlive their indexes, so that each index is downloaded once. */
-  readonly #known = new WeakMap<RemoteSegment, Counts>()
+  readonly #segmentCounts = new WeakMap<RemoteSegment, Counts>()
 
   constructor(cache: SegmentCache) {
     this.#cache = cache
   }
 
-  /** Never too low: a chunk that the range covers in part counts with its offsets in the range, or all its records. */
+  /** Returns an upper bound: a partly covered chunk counts its offsets in the range, up to its record count. */
   count(range: RemoteRange, withAborted: boolean): { readonly records: number; readonly isExact: boolean } {
     let records = 0
     let misses = 0
@@ -28,46 +28,47 @@ export class RemoteCounts {
       const offsets = Math.min(segment.endOffset, range.endOffset) - Math.max(segment.baseOffset, range.startOffset)
       const counts = this.#countsOf(range, segment, misses < DOWNLOADS_MAX)
       if (counts === null) misses++
-      records += counts === null ? offsets : Math.min(offsets, visible(counts, withAborted))
+      records += counts === null ? offsets : Math.min(offsets, visibleCount(counts, withAborted))
     }
     return { records, isExact: misses === 0 }
   }
 
   #countsOf(range: RemoteRange, segment: RemoteSegment, mayDownload: boolean): Counts | null {
-    const known = this.#known.get(segment)
+    const cachedCounts = this.#segmentCounts.get(segment)
     const isWhole = segment.baseOffset >= range.startOffset && segment.endOffset <= range.endOffset
-    const isPlain = known?.abortedRecords === 0 && known.records === segment.endOffset - segment.baseOffset
-    if (known !== undefined && (isWhole || isPlain)) return known
+    const isEveryOffsetVisible =
+      cachedCounts?.abortedRecords === 0 && cachedCounts.records === segment.endOffset - segment.baseOffset
+    if (cachedCounts !== undefined && (isWhole || isEveryOffsetVisible)) return cachedCounts
     if (!mayDownload) return null
     const { baseOffset: startOffset, endOffset } = segment
-    const whole = { ...range, startOffset, endOffset }
-    const open = this.#cache.tryOpen(whole, segment)
-    if (open instanceof RemoteMiss) {
-      // The index may be evicted before the next count.
-      if (open.failure === null) open.notify({ wake: () => this.#remember(whole, segment) })
+    const segmentRange = { ...range, startOffset, endOffset }
+    const openSegment = this.#cache.tryOpen(segmentRange, segment)
+    if (openSegment instanceof RemoteMiss) {
+      // Cache the counts as soon as the index arrives, because it may be evicted before the next call.
+      if (openSegment.failure === null) openSegment.notify({ wake: () => this.#cacheCounts(segmentRange, segment) })
       return null
     }
-    this.#known.set(segment, sum(open))
-    return sum({ ...open, range, endOffset: Math.min(endOffset, range.endOffset) })
+    this.#segmentCounts.set(segment, sumCounts(openSegment))
+    return sumCounts({ ...openSegment, range, endOffset: Math.min(endOffset, range.endOffset) })
   }
 
-  #remember(whole: RemoteRange, segment: RemoteSegment): void {
-    const open = this.#cache.tryOpen(whole, segment)
-    if (!(open instanceof RemoteMiss)) this.#known.set(segment, sum(open))
+  #cacheCounts(segmentRange: RemoteRange, segment: RemoteSegment): void {
+    const openSegment = this.#cache.tryOpen(segmentRange, segment)
+    if (!(openSegment instanceof RemoteMiss)) this.#segmentCounts.set(segment, sumCounts(openSegment))
   }
 }
 
-function sum(open: OpenSegment): Counts {
+function sumCounts(segment: OpenSegment): Counts {
   let records = 0
   let visibleRecords = 0
-  for (const chunk of chunksOf(open)) {
-    const offsets = Math.min(chunk.endOffset, open.endOffset) - Math.max(chunk.baseOffset, open.range.startOffset)
+  for (const chunk of chunksOf(segment)) {
+    const offsets = Math.min(chunk.endOffset, segment.endOffset) - Math.max(chunk.baseOffset, segment.range.startOffset)
     records += Math.min(offsets, chunk.records)
-    visibleRecords += Math.min(offsets, visible(chunk, false))
+    visibleRecords += Math.min(offsets, visibleCount(chunk, false))
   }
   return { records, abortedRecords: records - visibleRecords }
 }
 
-function visible({ records, abortedRecords }: Counts, withAborted: boolean): number {
+function visibleCount({ records, abortedRecords }: Counts, withAborted: boolean): number {
   return withAborted ? records : records - abortedRecords
 }

@@ -21,10 +21,10 @@ export interface RemoteProbe {
   cacheRead(isHit: boolean): void
   /** A download failed. A `corrupt` or `not-found` error means that the object is corrupt or lost. */
   downloadFailed(partition: ProbedPartition, key: string, error: StoreError): void
-  /** A cut is complete and restorable. `bytes`: what the leaders uploaded for it. */
+  /** A restore point is complete. `bytes` is how much the leaders uploaded for it. */
   cutTaken(durationMs: number, bytes: number): void
   cutFailed(error: Error): void
-  /** Objects that nothing needs any more were deleted. */
+  /** The garbage collector has deleted unreferenced objects. */
   collected(count: number, bytes: number): void
   collectFailed(error: Error): void
 }

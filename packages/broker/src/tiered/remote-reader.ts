@@ -27,12 +27,12 @@ type BatchTest = (batches: Buffer, at: number) => boolean
 
 export class RemoteReader implements RemoteTier {
   readonly #cache: SegmentCache
-  readonly #ahead: ReadAhead
+  readonly #readAhead: ReadAhead
   readonly #counts: RemoteCounts
 
   constructor(options: SegmentCacheOptions) {
     this.#cache = new SegmentCache(options)
-    this.#ahead = new ReadAhead(this.#cache, options.clock)
+    this.#readAhead = new ReadAhead(this.#cache, options.clock)
     this.#counts = new RemoteCounts(this.#cache)
   }
 
@@ -68,7 +68,7 @@ export class RemoteReader implements RemoteTier {
     })
     if (!isFull) this.#cache.release(open, chunk)
     const batches = bytes.subarray(start, end)
-    if (batches.length > 0) this.#ahead.served(range, nextOffset, batches.length)
+    if (batches.length > 0) this.#readAhead.served(range, nextOffset, batches.length)
     else if (!isFull) {
       // The valid part of the segment ends with a gap.
       nextOffset = open.endOffset
@@ -79,35 +79,36 @@ export class RemoteReader implements RemoteTier {
   }
 
   findTimestamp(range: RemoteRange, timestamp: number): TimestampOffset | null {
-    const mayHave: BatchTest = (batches, at) => readMaxTimestamp(batches, at) >= timestamp
+    const mayMatch: BatchTest = (batches, at) => readMaxTimestamp(batches, at) >= timestamp
     for (const segment of segmentsOf(range)) {
       if (segment.maxTimestampMs < timestamp) continue
-      const open = this.#cache.open(range, segment)
-      for (const chunk of chunksOf(open)) {
+      const openSegment = this.#cache.open(range, segment)
+      for (const chunk of chunksOf(openSegment)) {
         if (chunk.maxTimestampMs < timestamp) continue
-        const found = this.#findRecord(open, chunk, mayHave, record => record.timestamp >= timestamp)
-        if (found !== null) return found
+        const match = this.#findRecord(openSegment, chunk, mayMatch, record => record.timestamp >= timestamp)
+        if (match !== null) return match
       }
     }
     return null
   }
 
-  /** The maximum of a segment or chunk is only an upper bound if the range ends inside it. */
+  /** The max timestamp of a segment or chunk is only an upper bound if the range covers just part of it. */
   findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null {
     let max = timestampMin - 1
     const candidates = [...segmentsOf(range)].filter(segment => segment.maxTimestampMs > max)
     for (const segment of newestFirst(candidates)) {
       if (segment.maxTimestampMs <= max) break
-      const open = this.#cache.open(range, segment)
-      for (const chunk of newestFirst(chunksOf(open))) {
+      const openSegment = this.#cache.open(range, segment)
+      for (const chunk of newestFirst(chunksOf(openSegment))) {
         if (chunk.maxTimestampMs <= max) break
-        if (chunk.baseOffset >= range.startOffset && chunk.endOffset <= open.endOffset) max = chunk.maxTimestampMs
+        if (chunk.baseOffset >= range.startOffset && chunk.endOffset <= openSegment.endOffset)
+          max = chunk.maxTimestampMs
         else {
-          const raise = ({ timestamp }: TimestampOffset): boolean => {
+          const updateMax = ({ timestamp }: TimestampOffset): boolean => {
             max = Math.max(max, timestamp)
             return false
           }
-          this.#findRecord(open, chunk, (batches, at) => readMaxTimestamp(batches, at) > max, raise)
+          this.#findRecord(openSegment, chunk, (batches, at) => readMaxTimestamp(batches, at) > max, updateMax)
         }
       }
     }
@@ -116,13 +117,13 @@ export class RemoteReader implements RemoteTier {
 
   findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null {
     for (const segment of segmentsOf(range)) {
-      const open = this.#cache.open(range, segment)
-      const isAborted = abortedBatches(withAborted ? [] : open.aborted)
+      const openSegment = this.#cache.open(range, segment)
+      const isAborted = abortedBatches(withAborted ? [] : openSegment.aborted)
       const isVisible: BatchTest = (batches, at) => !isControl(batches, at) && !isAborted(batches, at)
-      for (const chunk of chunksOf(open)) {
+      for (const chunk of chunksOf(openSegment)) {
         if (chunk.records === (withAborted ? 0 : chunk.abortedRecords)) continue
-        const found = this.#findRecord(open, chunk, isVisible, () => true)
-        if (found !== null) return found
+        const record = this.#findRecord(openSegment, chunk, isVisible, () => true)
+        if (record !== null) return record
       }
     }
     return null
@@ -143,13 +144,14 @@ export class RemoteReader implements RemoteTier {
       if ((segments[middle] as RemoteSegment).lastEpoch <= epoch) low = middle + 1
       else high = middle
     }
-    let previous = segments[low - 1]?.lastEpoch ?? epoch
+    let previousEpoch = segments[low - 1]?.lastEpoch ?? epoch
     const fromOffset = Math.max(range.startOffset, segments[low]?.baseOffset ?? range.endOffset)
     for (const segment of segmentsOf({ ...range, startOffset: fromOffset })) {
-      const open = this.#cache.open(range, segment)
-      for (const each of open.epochs.filter(({ startOffset }) => startOffset < open.endOffset)) {
-        if (each.epoch > epoch) return { epoch: previous, endOffset: Math.max(each.startOffset, range.startOffset) }
-        previous = each.epoch
+      const openSegment = this.#cache.open(range, segment)
+      for (const each of openSegment.epochs.filter(({ startOffset }) => startOffset < openSegment.endOffset)) {
+        if (each.epoch > epoch)
+          return { epoch: previousEpoch, endOffset: Math.max(each.startOffset, range.startOffset) }
+        previousEpoch = each.epoch
       }
     }
     return null
@@ -175,29 +177,29 @@ export class RemoteReader implements RemoteTier {
 
   /** The chunk's first record inside the range that passes both tests. */
   #findRecord(
-    open: OpenSegment,
+    segment: OpenSegment,
     chunk: SegmentChunk,
-    mayHave: BatchTest,
+    mayMatch: BatchTest,
     matches: (record: TimestampOffset) => boolean
   ): TimestampOffset | null {
-    const { startOffset } = open.range
-    const cached = this.#cache.bytesFrom(open, chunk)
-    const batches = cached.subarray(0, chunk.sizeBytes)
-    let found: TimestampOffset | null = null
+    const { startOffset } = segment.range
+    const cachedBytes = this.#cache.bytesFrom(segment, chunk)
+    const batches = cachedBytes.subarray(0, chunk.sizeBytes)
+    let match: TimestampOffset | null = null
     walkBatches(batches, (at, sizeBytes) => {
-      if (readBaseOffset(batches, at) >= open.endOffset) return false
-      if (readLastOffset(batches, at) < startOffset || !mayHave(batches, at)) return true
+      if (readBaseOffset(batches, at) >= segment.endOffset) return false
+      if (readLastOffset(batches, at) < startOffset || !mayMatch(batches, at)) return true
       const leaderEpoch = readLeaderEpoch(batches, at)
       visitRecords(batches.subarray(at, at + sizeBytes), ({ offset, timestamp }) => {
         const record = { offset, timestamp, leaderEpoch }
-        if (offset >= startOffset && offset < open.endOffset && matches(record)) found = record
-        return found === null
+        if (offset >= startOffset && offset < segment.endOffset && matches(record)) match = record
+        return match === null
       })
-      return found === null
+      return match === null
     })
-    // A search that continues with another download starts over, and needs this chunk again.
-    if (found !== null && cached.length === batches.length) this.#cache.release(open, chunk)
-    return found
+    // Release only after a match: a search that waits for another download restarts, and needs this chunk again.
+    if (match !== null && cachedBytes.length === batches.length) this.#cache.release(segment, chunk)
+    return match
   }
 }
 

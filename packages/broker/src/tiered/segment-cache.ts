@@ -14,7 +14,7 @@ import { AHEAD_SHARE, type Download, DownloadCache } from './download-cache.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import type { Stores } from './stores.ts'
 
-/** Indexes have their own share, because a cached chunk cannot be found without its index. */
+/** The fraction of the cache reserved for indexes, because a cached chunk cannot be found without its index. */
 const INDEX_SHARE = 1 / 8
 /** The heap size of a parsed index is about twice its stored size, plus that of its cache entry. */
 const INDEX_GROWTH = 2
@@ -37,8 +37,8 @@ export interface OpenSegment extends SegmentIndex {
   readonly endOffset: number
 }
 
-/** Consecutive chunks, as one request has returned them. */
-interface Run {
+/** Consecutive chunks that were downloaded in one request. */
+interface ChunkRun {
   readonly position: number
   readonly bytes: Buffer
   /** The chunk that was last counted as a hit or miss, so that repeated reads of it count once. */
@@ -50,7 +50,7 @@ export class SegmentCache {
   readonly aheadBytesMax: number
   readonly #options: SegmentCacheOptions
   readonly #indexes: DownloadCache<SegmentIndex>
-  readonly #runs: DownloadCache<Run>
+  readonly #runs: DownloadCache<ChunkRun>
 
   constructor(options: SegmentCacheOptions) {
     const { clock, bytesMax } = options
@@ -65,7 +65,7 @@ export class SegmentCache {
     return this.#indexes.sizeBytes + this.#runs.sizeBytes
   }
 
-  /** Throws RemoteMiss. */
+  /** Returns the segment with its index. Throws RemoteMiss if the index is not cached. */
   open(range: RemoteRange, segment: RemoteSegment): OpenSegment {
     const key = segmentKey(range, segment)
     const index = this.#indexes.get(key, () => this.#indexDownload(range, segment, key))
@@ -74,7 +74,7 @@ export class SegmentCache {
     return { chunks: index.chunks, epochs: index.epochs, aborted: index.aborted, key, segment, range, endOffset }
   }
 
-  /** Starts the download instead of throwing. */
+  /** Like `open`, but returns the RemoteMiss instead of throwing it. */
   tryOpen(range: RemoteRange, segment: RemoteSegment): OpenSegment | RemoteMiss {
     try {
       return this.open(range, segment)
@@ -85,11 +85,11 @@ export class SegmentCache {
   }
 
   /** The bytes of `chunk` and of the chunks that were downloaded with it. Throws RemoteMiss. */
-  bytesFrom(open: OpenSegment, chunk: SegmentChunk): Buffer {
+  bytesFrom(segment: OpenSegment, chunk: SegmentChunk): Buffer {
     const { probe } = this.#options
-    const run = this.#runs.get(idOf(open, chunk), () => {
+    const run = this.#runs.get(idOf(segment, chunk), () => {
       probe.cacheRead(false)
-      return this.#runDownload(open, [chunk], chunk.position)
+      return this.#runDownload(segment, [chunk], chunk.position)
     })
     if (run.countedPosition !== chunk.position) probe.cacheRead(true)
     run.countedPosition = chunk.position
@@ -98,18 +98,18 @@ export class SegmentCache {
   }
 
   /** Whether the chunk is cached or being downloaded. Keeps it from expiring. */
-  has(open: OpenSegment, chunk: SegmentChunk): boolean {
-    return this.#runs.has(idOf(open, chunk))
+  has(segment: OpenSegment, chunk: SegmentChunk): boolean {
+    return this.#runs.has(idOf(segment, chunk))
   }
 
   /** The reader is done with `chunk` and the chunks that were downloaded with it. */
-  release(open: OpenSegment, chunk: SegmentChunk): void {
-    this.#runs.release(idOf(open, chunk))
+  release(segment: OpenSegment, chunk: SegmentChunk): void {
+    this.#runs.release(idOf(segment, chunk))
   }
 
   /** Requests consecutive chunks together. Returns false if the cache has no capacity. */
-  readAhead(open: OpenSegment, chunks: readonly SegmentChunk[], onFailed: () => void): boolean {
-    return this.#runs.readAhead(this.#runDownload(open, chunks), onFailed)
+  readAhead(segment: OpenSegment, chunks: readonly SegmentChunk[], onFailed: () => void): boolean {
+    return this.#runs.readAhead(this.#runDownload(segment, chunks), onFailed)
   }
 
   stop(): void {
@@ -125,19 +125,19 @@ export class SegmentCache {
     return { ids: [key], sizeBytes: length * INDEX_GROWTH + ENTRY_BYTES, load }
   }
 
-  #runDownload(open: OpenSegment, chunks: readonly SegmentChunk[], countedPosition = -1): Download<Run> {
-    const { key, segment, range } = open
+  #runDownload(openSegment: OpenSegment, chunks: readonly SegmentChunk[], countedPosition = -1): Download<ChunkRun> {
+    const { key, segment, range } = openSegment
     const start = (chunks[0] as SegmentChunk).position
     const length = chunks.reduce((sum, chunk) => sum + chunk.sizeBytes, 0)
     const source = { topic: range.topic, index: range.index, key, origin: segment.origin, start, length }
-    const check = (bytes: Buffer): Run => {
+    const check = (bytes: Buffer): ChunkRun => {
       for (const chunk of chunks) {
         const at = chunk.position - start
         checkChunk(bytes.subarray(at, at + chunk.sizeBytes), chunk, segment)
       }
       return { position: start, bytes, countedPosition }
     }
-    const ids = chunks.map(chunk => idOf(open, chunk))
+    const ids = chunks.map(chunk => idOf(openSegment, chunk))
     return { ids, sizeBytes: length + ENTRY_BYTES, load: () => this.#get(source, check) }
   }
 

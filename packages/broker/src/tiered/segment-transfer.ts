@@ -11,7 +11,7 @@ import type { RemoteProbe } from './remote-probe.ts'
 import type { OwnStore, Stores } from './stores.ts'
 import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 
-/** A single larger batch is an object by itself. */
+/** The maximum size of a segment object. A batch that exceeds it gets its own object. */
 const OBJECT_BYTES_MAX = 32 * 1024 * 1024
 const SLICE_BYTES = 1024 * 1024
 /** The budget per turn of the event loop for reading and checking slices. */
@@ -28,9 +28,9 @@ interface UploadHost extends Omit<TransferHost, 'stores'> {
   readonly probe: Pick<RemoteProbe, 'corruptUploaded'>
 }
 
-/** The size of the next object from `due`, or slightly more. */
-export function objectBytesOf(replica: Replica, due: DueSegment): number {
-  return Math.min(bytesToUpload(replica, due.segment), OBJECT_BYTES_MAX)
+/** An upper bound for the size of the next object to upload from the segment. */
+export function objectBytesOf(replica: Replica, dueSegment: DueSegment): number {
+  return Math.min(bytesToUpload(replica, dueSegment.segment), OBJECT_BYTES_MAX)
 }
 
 /**
@@ -116,7 +116,7 @@ function* readObject(
       const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
       if (batches === null || (builder.sizeBytes > 0 && batches.length > freeBytes())) break
       reconcileEpochs(replica, batches, leadership.epoch)
-      // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
+      // As in local reads, the only replica keeps a corrupt batch unchanged, and consumers detect it by its CRC.
       builder.add(batches, replica.isSoleReplica)
       if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')
     } catch (error) {
@@ -132,7 +132,7 @@ function* readObject(
   return { ...builder.finish(log.abortedTransactions(startOffset, builder.endOffset)), corruptOffsets }
 }
 
-/** A corrupt batch makes a replicated log resync from another replica, which then uploads the range. */
+/** On corruption, starts a resync from another replica. If there is none, adds a manual remedy to the error. */
 function withRemedy(cause: unknown, replica: Replica, { baseOffset, endOffset }: DueSegment['segment']): unknown {
   if (!replica.isSoleReplica) {
     if (cause instanceof StoreError) replica.markCorrupt(cause, endOffset)

@@ -15,35 +15,37 @@ export interface StaleCopyOptions {
 
 export class StaleCopy extends StoreError {
   constructor(url: string) {
-    const why = 'these log directories are an older copy, so this cluster will not write or delete there'
+    const reason = 'these log directories are an older copy, so this cluster will not write or delete there'
     const remedy = 'Run `streambus restore` on that URL, or on a `streambus backup` of these directories'
-    super('misconfigured', `${url} has newer cuts than the metadata: ${why}. ${remedy}`)
+    super('misconfigured', `${url} has newer cuts than the metadata: ${reason}. ${remedy}`)
   }
 }
 
 /**
- * Runs on the active controller. An unrecorded cut alone proves nothing, because a controller can crash after the PUT.
- * But if that cut's metadata records a later cut than this cluster's does, another Raft log has committed that record.
- * Rejects with StaleCopy then, and with another StoreError if it cannot tell.
+ * Runs on the active controller. Rejects with StaleCopy if the metadata inside the newest restore point records a later
+ * restore point than this cluster's metadata does, because another Raft log must have committed that record. An
+ * unrecorded restore point alone proves nothing, because a controller can crash after the PUT. Rejects with another
+ * StoreError if the check fails.
  */
 export async function requireNoStaleCopy(options: StaleCopyOptions, store: ObjectStore): Promise<void> {
   const { controller, quorum, clock } = options
   const cuts = await listCuts(store)
-  const newest = cuts.at(-1)
-  if (newest === undefined || newest.atMs === controller.image.remote.store?.lastCutMs) return
-  const other = await storeRecordIn(store, newest.key, clock)
+  const newestCut = cuts.at(-1)
+  if (newestCut === undefined || newestCut.atMs === controller.image.remote.store?.lastCutMs) return
+  const storeRecord = await storeRecordIn(store, newestCut.key, clock)
   await quorum.confirm().catch((cause: unknown) => {
     throw new StoreError('unavailable', `${store.url} was not checked: the active controller has changed`, { cause })
   })
   const { storeId, lastCutMs: ownMs = Number.NEGATIVE_INFINITY } = controller.image.remote.store ?? {}
-  if (other?.lastCutMs === undefined || other.storeId !== storeId) return
+  if (storeRecord?.lastCutMs === undefined || storeRecord.storeId !== storeId) return
   const indexOfCut = (ms: number): number => cuts.findLastIndex(({ atMs }) => atMs === ms)
-  // The order of the cuts does not depend on a clock. Only an expired cut has no place in it.
-  const isBehind = indexOfCut(ownMs) >= 0 ? indexOfCut(other.lastCutMs) > indexOfCut(ownMs) : other.lastCutMs > ownMs
+  // Compare by listing order, which does not depend on clocks, unless this cluster's last restore point has expired.
+  const isBehind =
+    indexOfCut(ownMs) >= 0 ? indexOfCut(storeRecord.lastCutMs) > indexOfCut(ownMs) : storeRecord.lastCutMs > ownMs
   if (isBehind) throw new StaleCopy(store.url)
 }
 
-/** Undefined also if the cut is corrupt or was deleted. */
+/** The `remote-store` record of a restore point. Undefined if it has none, is corrupt or was deleted. */
 async function storeRecordIn(store: ObjectStore, key: string, clock: Clock) {
   try {
     const { metadata } = await slicedResult(clock, decodeCutInSteps(await store.get(key)), SLICE_MS)

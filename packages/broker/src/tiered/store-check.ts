@@ -5,7 +5,7 @@ import { probeStore, type StoreError, type StoreRequest } from '@streambus/tiere
 import { ConfigErrors } from '../config/errors.ts'
 import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
 
-/** A store that takes longer to respond does not delay the startup. */
+/** The longest time that broker startup waits for the object store. */
 const STARTUP_MS = 2_000
 const INTERVAL_MS = 5_000
 /** A new cluster needs a moment to claim its prefix. Until then it is checked more often, and nothing is reported. */
@@ -21,7 +21,7 @@ export interface StoreCheckOptions {
   readonly stores: Pick<Stores, 'open' | 'own'>
   readonly nodeId: number
   readonly clock: Clock
-  /** Null: the store is usable. */
+  /** Receives the result of each check: null if the store is usable. */
   readonly report: (problem: StoreError | null) => void
 }
 
@@ -29,8 +29,8 @@ export class StoreCheck {
   readonly #options: StoreCheckOptions
   readonly #sleeper: Sleeper
   #nextProbeMs = Number.NEGATIVE_INFINITY
-  /** When the last probe passed; Infinity: the last check failed. */
-  #passedMs = Number.POSITIVE_INFINITY
+  /** When the last probe succeeded; Infinity if the last check failed. */
+  #lastSuccessMs = Number.POSITIVE_INFINITY
 
   constructor(options: StoreCheckOptions) {
     this.#options = options
@@ -44,8 +44,8 @@ export class StoreCheck {
       throw new ConfigErrors([`remote.storage.url: ${message}`])
     }
     await stores.open().catch(fail)
-    const owned = stores.own().catch((error: unknown) => error instanceof ForeignStore && fail(error))
-    await Promise.race([owned, this.#sleeper.sleep(STARTUP_MS)])
+    const ownerCheck = stores.own().catch((error: unknown) => error instanceof ForeignStore && fail(error))
+    await Promise.race([ownerCheck, this.#sleeper.sleep(STARTUP_MS)])
   }
 
   start(): void {
@@ -59,7 +59,7 @@ export class StoreCheck {
   /** A failed request advances the next probe, so that an outdated success is not reported. */
   requested({ outcome }: StoreRequest): void {
     if (FAILURES.has(outcome))
-      this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#passedMs + SUSPECT_PROBE_INTERVAL_MS)
+      this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#lastSuccessMs + SUSPECT_PROBE_INTERVAL_MS)
   }
 
   async #run(): Promise<void> {
@@ -73,7 +73,7 @@ export class StoreCheck {
     }
   }
 
-  /** Undefined: the last probe's result still holds. Only the cluster's own prefix is written to. */
+  /** Probes the store once its owner is verified. Resolves with undefined if the last result still holds. */
   async #check(): Promise<StoreError | null | undefined> {
     const { stores, nodeId, clock } = this.#options
     let delayMs = 0
@@ -82,11 +82,11 @@ export class StoreCheck {
       if (clock.monotonicMs() < this.#nextProbeMs) return undefined
       delayMs = FAILED_PROBE_INTERVAL_MS
       await probeStore(store, `broker-${nodeId}`)
-      this.#passedMs = clock.monotonicMs()
-      this.#nextProbeMs = this.#passedMs + PROBE_INTERVAL_MS
+      this.#lastSuccessMs = clock.monotonicMs()
+      this.#nextProbeMs = this.#lastSuccessMs + PROBE_INTERVAL_MS
       return null
     } catch (error) {
-      this.#passedMs = Number.POSITIVE_INFINITY
+      this.#lastSuccessMs = Number.POSITIVE_INFINITY
       this.#nextProbeMs = clock.monotonicMs() + delayMs
       return error as StoreError
     }

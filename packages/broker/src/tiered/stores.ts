@@ -16,7 +16,7 @@ import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-co
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
 const CHECK_MS = 60_000
-/** Callers share a failure for this long, so that their retries do not multiply the requests. */
+/** A failed owner check is cached for this long, so that callers' retries do not multiply the requests. */
 const RETRY_MS = 1_000
 
 const SHARED_STORE_HINT =
@@ -35,7 +35,7 @@ export interface StoresOptions extends StaleCopyOptions {
   readonly controller: Pick<Commands, 'image' | 'execute'>
   readonly isActiveController: () => boolean
   readonly prng: Prng
-  /** Why the cluster's metadata.version is too low. Null: it suffices. */
+  /** Returns an error message if the cluster's metadata.version is too low, and otherwise null. */
   readonly versionProblem: () => string | null
 }
 
@@ -50,7 +50,7 @@ export class ForeignStore extends StoreError {
 /** The claim of the prefix is not complete, or this broker has not seen it yet. */
 export class UnclaimedStore extends StoreError {}
 
-interface Check {
+interface OwnerCheck {
   readonly result: Promise<OwnStore>
   storeId: string | undefined
   untilMs: number
@@ -58,13 +58,13 @@ interface Check {
 
 export class Stores {
   readonly #options: StoresOptions
-  readonly #opened = new Map<string, Promise<ObjectStore>>()
-  #check: Check | null = null
-  /** Undefined: this broker has not yet checked, as the active controller, that it runs on no stale copy. */
+  readonly #storesByUrl = new Map<string, Promise<ObjectStore>>()
+  #check: OwnerCheck | null = null
+  /** The check that the log directories are not a stale copy. Undefined until run as the active controller. */
   #copyCheck: Promise<void> | undefined
   /** The id that this broker has committed and not yet seen in the store. Retries reuse it. */
   #unwrittenId: string | undefined
-  /** The file store has had the cluster's owner file, so it is never claimed again by this process. */
+  /** True once the file store's owner file has been seen. This process then never claims the store again. */
   #wasMounted = false
   #isClosed = false
 
@@ -74,26 +74,29 @@ export class Stores {
 
   /** The cluster's verified store. Call it for each task: it is cached, and can change. Rejects with StoreError. */
   async own(): Promise<OwnStore> {
-    const own = await this.#checked()
+    const verifiedStore = await this.#checkOwner()
     if (this.#options.isActiveController()) {
-      this.#copyCheck ??= requireNoStaleCopy(this.#options, own.store).catch((error: unknown) => {
+      this.#copyCheck ??= requireNoStaleCopy(this.#options, verifiedStore.store).catch((error: unknown) => {
         if (!(error instanceof StaleCopy)) this.#copyCheck = undefined
         throw error
       })
     }
     await this.#copyCheck
-    return own
+    return verifiedStore
   }
 
   /** Checks only the store's owner. That suffices for reads, which a stale copy of the cluster may still make. */
-  #checked(): Promise<OwnStore> {
+  #checkOwner(): Promise<OwnStore> {
     const { clock, controller } = this.#options
-    const last = this.#check
+    const lastCheck = this.#check
     const storeId = (): string | undefined => controller.image.remote.store?.storeId
-    const isRunning = last?.untilMs === Number.POSITIVE_INFINITY
-    if (last !== null && (isRunning || (last.storeId === storeId() && clock.monotonicMs() < last.untilMs)))
-      return last.result
-    const check: Check = { result: this.#verify(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
+    const isRunning = lastCheck?.untilMs === Number.POSITIVE_INFINITY
+    if (
+      lastCheck !== null &&
+      (isRunning || (lastCheck.storeId === storeId() && clock.monotonicMs() < lastCheck.untilMs))
+    )
+      return lastCheck.result
+    const check: OwnerCheck = { result: this.#verify(), storeId: undefined, untilMs: Number.POSITIVE_INFINITY }
     const settle = (validMs: number): void => {
       check.storeId = storeId()
       check.untilMs = clock.monotonicMs() + validMs
@@ -108,7 +111,7 @@ export class Stores {
 
   /** Runs `read` on the stores that may hold a segment of `origin`, until it succeeds. Rejects with StoreError. */
   async readFrom<T>(origin: string | undefined, read: (store: ObjectStore) => Promise<T>): Promise<T> {
-    if (origin === undefined) return read((await this.#checked()).store)
+    if (origin === undefined) return read((await this.#checkOwner()).store)
     const errors: StoreError[] = []
     for (const url of urlsOf(origin)) {
       try {
@@ -123,15 +126,15 @@ export class Stores {
 
   close(): void {
     this.#isClosed = true
-    for (const opening of this.#opened.values()) void opening.then(store => store.close()).catch(() => {})
+    for (const opening of this.#storesByUrl.values()) void opening.then(store => store.close()).catch(() => {})
   }
 
   /** Sends no request, and does not check the owner. */
   open(url = this.#options.url): Promise<ObjectStore> {
     if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
-    const opening = this.#opened.get(url) ?? this.#options.openStore(url)
-    this.#opened.set(url, opening)
-    return opening
+    const storePromise = this.#storesByUrl.get(url) ?? this.#options.openStore(url)
+    this.#storesByUrl.set(url, storePromise)
+    return storePromise
   }
 
   async #verify(): Promise<OwnStore> {
@@ -144,14 +147,14 @@ export class Stores {
     // Only the active controller can be sure that the cluster has never claimed a store.
     const isForeign = currentId === undefined ? isActiveController() : lineageOf(currentId) !== lineageOf(storeId)
     if (owner.clusterId !== clusterId || isForeign) throw new ForeignStore(store.url, owner)
-    // An earlier store of this cluster, or the delayed write of an earlier claim.
+    // The id belongs to an earlier store of this cluster, or comes from the delayed write of an earlier claim.
     if (storeId !== currentId) await this.#commit(store, storeId)
     if (!store.url.startsWith('file:')) return { store, storeId }
     this.#wasMounted = true
     return { store: mountedStore(store, storeId, () => this.#expire()), storeId }
   }
 
-  /** The next use checks the owner again. */
+  /** Expires the cached owner check, so that the next use repeats it. */
   #expire(): void {
     if (this.#check !== null && Number.isFinite(this.#check.untilMs)) this.#check.untilMs = 0
   }
@@ -159,7 +162,7 @@ export class Stores {
   /** The id is committed before it is written, so that no two stores get the same one. */
   async #claim(store: ObjectStore): Promise<Owner> {
     const { controller, prng, clusterId } = this.#options
-    if (this.#wasMounted) throw notMounted(store)
+    if (this.#wasMounted) throw notMountedError(store)
     let storeId = controller.image.remote.store?.storeId
     if (storeId === undefined || storeId !== this.#unwrittenId) {
       storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
@@ -175,8 +178,8 @@ export class Stores {
     const { image } = controller
     if (hasOwnSegments(image))
       throw new StoreError('misconfigured', `${url} does not have this cluster's remote segments. ${SHARED_STORE_HINT}`)
-    const tooOld = versionProblem()
-    if (tooOld !== null) throw new UnclaimedStore('misconfigured', tooOld)
+    const versionMessage = versionProblem()
+    if (versionMessage !== null) throw new UnclaimedStore('misconfigured', versionMessage)
     if (!isActiveController() || image.clusterId === '')
       throw new UnclaimedStore('unavailable', `the active controller has not claimed ${url}. ${SHARED_STORE_HINT}`)
     const rejection = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
@@ -185,12 +188,12 @@ export class Stores {
   }
 }
 
-/** All store ids of a cluster begin with its first, which separates two clusters with the same cluster id. */
+/** The cluster's first store id, which prefixes all later ones and distinguishes clusters with the same cluster id. */
 function lineageOf(storeId: string): string {
   return storeId.replace(/\..*/, '')
 }
 
-function notMounted({ url }: ObjectStore): StoreError {
+function notMountedError({ url }: ObjectStore): StoreError {
   const remedy = 'Mount it again. If it was emptied on purpose, restart the brokers'
   return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
 }
@@ -203,7 +206,7 @@ function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): 
   const requireOwner = async (): Promise<void> => {
     if ((await readOwner(store))?.storeId === storeId) return
     onLost()
-    throw notMounted(store)
+    throw notMountedError(store)
   }
   return {
     url: store.url,

@@ -22,14 +22,14 @@ export class TieringPolicy {
     this.#settings = settings
   }
 
-  /** Why the new or existing topic `name` cannot have these settings of its own; null if it can. */
+  /** Returns why the new or existing topic `name` cannot have these config overrides, or null if it can. */
   topicProblem(name: string, configs: Configs): string | null {
-    const current = this.#image.topicByName(name)?.configs
-    if (!configs.has(ENABLE) && current?.has(ENABLE) !== true) return null
+    const currentConfigs = this.#image.topicByName(name)?.configs
+    if (!configs.has(ENABLE) && currentConfigs?.has(ENABLE) !== true) return null
     const values = topicValues(configs, this.#settings())
-    const before = current === undefined ? null : topicValues(current, this.#settings())
-    const isEnabling = values[ENABLE] && before?.[ENABLE] !== true
-    return (isEnabling ? this.#enableProblem(name) : null) ?? tieringProblem(values, before)
+    const previousValues = currentConfigs === undefined ? null : topicValues(currentConfigs, this.#settings())
+    const isEnabling = values[ENABLE] && previousValues?.[ENABLE] !== true
+    return (isEnabling ? this.#enableProblem(name) : null) ?? tieringProblem(values, previousValues)
   }
 
   /** `changes`: the values that the alteration sets or, if null, deletes. */
@@ -53,9 +53,9 @@ export class TieringPolicy {
   }
 
   #brokerProblem(changes: ReadonlyMap<string, string | null>): string | null {
-    const system = 'remote.log.storage.system.enable'
-    if (changes.get(system)?.trim().toLowerCase() === 'true' && this.#settings()['remote.storage.url'] === '')
-      return `${system} is true, but ${NO_STORE}`
+    const settingName = 'remote.log.storage.system.enable'
+    if (changes.get(settingName)?.trim().toLowerCase() === 'true' && this.#settings()['remote.storage.url'] === '')
+      return `${settingName} is true, but ${NO_STORE}`
     if (changes.get('log.cleanup.policy')?.includes('compact') !== true) return null
     for (const { name, configs } of this.#image.topics()) {
       if (configs.has(ENABLE) && !configs.has('cleanup.policy') && topicValues(configs, this.#settings())[ENABLE])

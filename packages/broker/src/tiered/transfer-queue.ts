@@ -9,9 +9,9 @@ const BACKOFF_MS_MAX = 15_000
 export interface TransferQueueOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly slots: number
-  /** False: the rate limit postpones the next transfer. */
+  /** Returns false if the rate limit postpones the next transfer. */
   readonly isAdmitted: () => boolean
-  /** Transfers one object. `onStored` frees the slot while the commit runs. True: the partition may have another. */
+  /** Transfers one object, and resolves with true if more may follow. `onStored` frees the slot before the commit. */
   readonly transfer: (leadership: Leadership, onStored: () => void) => Promise<boolean>
   readonly onFailed: (leadership: Leadership, error: Error) => void
 }
@@ -21,15 +21,15 @@ interface Backoff {
   readonly untilMs: number
 }
 
-/** Has no timer: the owner calls `add` and `pump` periodically. */
+/** The queue has no timer: the caller must call `add` and `pump` periodically. */
 export class TransferQueue {
   readonly #options: TransferQueueOptions
   /** The partitions that wait for a slot, in FIFO order. */
-  readonly #waiting = new Set<Leadership>()
-  readonly #running = new Map<Leadership, Promise<void>>()
+  readonly #waitingPartitions = new Set<Leadership>()
+  readonly #runningTransfers = new Map<Leadership, Promise<void>>()
   readonly #backoffs = new WeakMap<Leadership, Backoff>()
   /** Pauses all partitions, so that an outage does not cost a read and a request for each. */
-  #outage: Backoff | undefined
+  #outageBackoff: Backoff | undefined
   #usedSlots = 0
   #isStopped = false
 
@@ -38,22 +38,23 @@ export class TransferQueue {
   }
 
   add(leadership: Leadership): void {
-    if (!this.#running.has(leadership) && this.#isOver(this.#backoffs.get(leadership))) this.#waiting.add(leadership)
+    if (!this.#runningTransfers.has(leadership) && this.#hasElapsed(this.#backoffs.get(leadership)))
+      this.#waitingPartitions.add(leadership)
   }
 
   /** Starts as many transfers as the limits allow. */
   pump(): void {
     const { slots, isAdmitted } = this.#options
-    for (const leadership of this.#waiting) {
-      if (this.#isStopped || this.#usedSlots >= slots || !this.#isOver(this.#outage) || !isAdmitted()) return
-      this.#waiting.delete(leadership)
-      if (leadership.endedBy === null) this.#running.set(leadership, this.#run(leadership))
+    for (const leadership of this.#waitingPartitions) {
+      if (this.#isStopped || this.#usedSlots >= slots || !this.#hasElapsed(this.#outageBackoff) || !isAdmitted()) return
+      this.#waitingPartitions.delete(leadership)
+      if (leadership.endedBy === null) this.#runningTransfers.set(leadership, this.#run(leadership))
     }
   }
 
   /** Resolves when no transfer is running. Others may be waiting for a backoff or the rate limit. */
   async settled(): Promise<void> {
-    while (this.#running.size > 0) await Promise.all(this.#running.values())
+    while (this.#runningTransfers.size > 0) await Promise.all(this.#runningTransfers.values())
   }
 
   stop(): void {
@@ -66,34 +67,34 @@ export class TransferQueue {
     const onStored = (): void => {
       hasSlot = false
       this.#usedSlots--
-      this.#outage = undefined
+      this.#outageBackoff = undefined
       this.#backoffs.delete(leadership)
       this.pump()
     }
     const hasMore = await this.#options.transfer(leadership, onStored).catch((error: Error) => {
-      this.#failed(leadership, error)
+      this.#onFailure(leadership, error)
       return false
     })
     if (hasSlot) this.#usedSlots--
-    this.#running.delete(leadership)
-    if (hasMore) this.#waiting.add(leadership)
+    this.#runningTransfers.delete(leadership)
+    if (hasMore) this.#waitingPartitions.add(leadership)
     this.pump()
   }
 
-  #failed(leadership: Leadership, error: Error): void {
+  #onFailure(leadership: Leadership, error: Error): void {
     if (this.#isStopped || leadership.endedBy !== null) return
     this.#options.onFailed(leadership, error)
-    this.#backoffs.set(leadership, this.#doubled(this.#backoffs.get(leadership)))
+    this.#backoffs.set(leadership, this.#nextBackoff(this.#backoffs.get(leadership)))
     const isOutage = error instanceof StoreError && error.kind !== 'corrupt' && error.kind !== 'not-found'
-    if (isOutage && this.#isOver(this.#outage)) this.#outage = this.#doubled(this.#outage)
+    if (isOutage && this.#hasElapsed(this.#outageBackoff)) this.#outageBackoff = this.#nextBackoff(this.#outageBackoff)
   }
 
-  #doubled(last: Backoff | undefined): Backoff {
+  #nextBackoff(last: Backoff | undefined): Backoff {
     const delayMs = last === undefined ? BACKOFF_MS_MIN : Math.min(2 * last.delayMs, BACKOFF_MS_MAX)
     return { delayMs, untilMs: this.#options.clock.monotonicMs() + delayMs }
   }
 
-  #isOver(backoff: Backoff | undefined): boolean {
+  #hasElapsed(backoff: Backoff | undefined): boolean {
     return backoff === undefined || backoff.untilMs <= this.#options.clock.monotonicMs()
   }
 }

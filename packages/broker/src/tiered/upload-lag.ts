@@ -12,7 +12,7 @@ export interface UploadLag {
 /** A closed local segment that is not completely uploaded. */
 export interface DueSegment {
   readonly segment: RetainedSegment
-  /** When it was closed, or reached `remote.copy.lag.ms` if that was later. */
+  /** When the segment was rolled, or when it reached `remote.copy.lag.ms` if that was later. */
   readonly sinceMs: number
 }
 
@@ -21,7 +21,7 @@ export function uploadOffsetOf({ remote, sharedLogStart }: Replica): number {
   return Math.max(remote?.endOffset ?? 0, sharedLogStart)
 }
 
-/** Ascending. Closed segments below the last stable offset that have reached the topic's copy lag. */
+/** Yields, oldest first, the closed segments below the last stable offset that have reached the topic's copy lag. */
 export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegment, void> {
   const { log, settings, lastStableOffset } = replica
   const fromOffset = uploadOffsetOf(replica)
@@ -41,7 +41,7 @@ export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegm
   }
 }
 
-/** What is due for upload and not committed. Null: the topic uploads nothing. */
+/** The data that is due for upload and not yet committed. Null if the topic does not upload segments. */
 export function uploadLagOf(replica: Replica, nowMs: number): UploadLag | null {
   if (replica.settings.tiering === null) return null
   let bytes = 0
@@ -53,14 +53,14 @@ export function uploadLagOf(replica: Replica, nowMs: number): UploadLag | null {
   return { bytes, ms: nowMs - oldestMs }
 }
 
-/** The part of `segment` after the remote end; all of it if it cannot be read now. */
+/** The bytes of the segment beyond the remote log's end offset, or its whole size if the log is unreadable. */
 export function bytesToUpload(replica: Replica, { baseOffset, endOffset, sizeBytes }: RetainedSegment): number {
   const fromOffset = uploadOffsetOf(replica)
   if (fromOffset <= baseOffset) return sizeBytes
   return orElse(() => replica.log.bytesBetween(fromOffset, endOffset), sizeBytes)
 }
 
-/** The segments that a restart has opened all have its time as `createdMs`, so their newest record stands in for it. */
+/** When the segment was rolled. A restart resets `createdMs`, so the newest record's timestamp is used after one. */
 function closedMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
   const wasReopened = segment.createdMs === next.createdMs && (segment.lastAppendMs ?? -1) < 0
   return wasReopened ? newestMs(replica, segment, next) : next.createdMs

@@ -38,14 +38,14 @@ export class Uploader {
   readonly #uploads: TransferQueue
   readonly #copies: TransferQueue
   /** The deletion that is being committed for each partition. */
-  readonly #dropping = new Map<Leadership, Promise<unknown>>()
+  readonly #pendingDeletions = new Map<Leadership, Promise<unknown>>()
   /** Partitions with no restored segments left to copy, so that a scan need not search their segments. */
   readonly #withoutOrigins = new WeakSet<Leadership>()
   /** Replaced with each retention check, so that an idle uploader holds no memory. */
   #buffers = new BufferPool(IDLE_BYTES_MAX)
-  #retainedMs = Number.NEGATIVE_INFINITY
+  #lastRetentionCheckMs = Number.NEGATIVE_INFINITY
   /** The monotonic time by which the rate limit will have admitted all earlier transfers, at `#rate`. */
-  #admittedMs = 0
+  #throttledUntilMs = 0
   #rate = 0
 
   constructor(options: UploaderOptions) {
@@ -53,13 +53,17 @@ export class Uploader {
     this.#options = options
     this.#sleeper = new Sleeper(clock)
     this.#commits = new RemoteCommits(options.controller, this.#sleeper)
-    const common = {
+    const queueOptions = {
       clock,
       isAdmitted: () => this.#isAdmitted(),
       onFailed: ({ replica }: Leadership, error: Error) => probe.uploadFailed(replica, error)
     }
-    this.#uploads = new TransferQueue({ ...common, slots: UPLOADS_MAX, transfer: (...args) => this.#upload(...args) })
-    this.#copies = new TransferQueue({ ...common, slots: COPIES_MAX, transfer: (...args) => this.#copy(...args) })
+    this.#uploads = new TransferQueue({
+      ...queueOptions,
+      slots: UPLOADS_MAX,
+      transfer: (...args) => this.#upload(...args)
+    })
+    this.#copies = new TransferQueue({ ...queueOptions, slots: COPIES_MAX, transfer: (...args) => this.#copy(...args) })
   }
 
   start(): void {
@@ -72,11 +76,11 @@ export class Uploader {
     this.#copies.stop()
   }
 
-  /** After a time skip: uploads what is due if the store allows it, then applies retention to the remote logs. */
+  /** Uploads the due segments, then applies remote retention. Called after a test has advanced broker time. */
   async catchUp(): Promise<void> {
     for (const isRetentionDue of [false, true]) {
       await runSliced(this.#options.clock, this.#scan(isRetentionDue), TURN_MS)
-      await Promise.all([this.#uploads.settled(), ...this.#dropping.values()])
+      await Promise.all([this.#uploads.settled(), ...this.#pendingDeletions.values()])
     }
   }
 
@@ -84,9 +88,9 @@ export class Uploader {
     const { clock, settings } = this.#options
     while (!this.#sleeper.isStopped) {
       const intervalMs = settings()['remote.log.manager.task.interval.ms']
-      const isRetentionDue = clock.monotonicMs() - this.#retainedMs >= intervalMs
+      const isRetentionDue = clock.monotonicMs() - this.#lastRetentionCheckMs >= intervalMs
       if (isRetentionDue) {
-        this.#retainedMs = clock.monotonicMs()
+        this.#lastRetentionCheckMs = clock.monotonicMs()
         this.#buffers = new BufferPool(IDLE_BYTES_MAX)
       }
       await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
@@ -113,66 +117,66 @@ export class Uploader {
 
   /** Commits the deletion of remote segments, without a store request. The range is computed again for each attempt. */
   #drop(leadership: Leadership): void {
-    if (this.#dropping.has(leadership)) return
+    if (this.#pendingDeletions.has(leadership)) return
     const { retentionNowMs } = this.#options
     const { replica } = leadership
-    const committed = this.#commits.commit(
+    const commitResult = this.#commits.commit(
       leadership,
       () => deletionOnDisable(replica) ?? deletionByRetention(replica, retentionNowMs())
     )
-    this.#dropping.set(
+    this.#pendingDeletions.set(
       leadership,
-      committed.then(() => this.#dropping.delete(leadership))
+      commitResult.then(() => this.#pendingDeletions.delete(leadership))
     )
   }
 
   async #upload(leadership: Leadership, onStored: () => void): Promise<boolean> {
     const { stores, probe } = this.#options
     const { replica } = leadership
-    const own = await stores.own()
+    const store = await stores.own()
     if (leadership.endedBy !== null || deletionOnDisable(replica) !== null) return false
-    // A gap is committed even with uploads disabled, because a cut needs contiguous tiers.
+    // A gap is committed even with uploads disabled, because the backup needs the remote and local log contiguous.
     const gap = replica.remoteGap
     const segment = await (gap === null
-      ? this.#uploadDue(own, leadership)
-      : uploadGap(this.#options, own, replica, gap))
+      ? this.#uploadDue(store, leadership)
+      : uploadGap(this.#options, store, replica, gap))
     if (segment === null) return false
     onStored()
-    const append = { kind: 'append', storeId: own.storeId, segment } as const
+    const append = { kind: 'append', storeId: store.storeId, segment } as const
     const shouldCommit = (): boolean =>
       gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote
     await this.#commits.commit(leadership, () => (shouldCommit() ? append : null))
     // Only the remote log tells whether an attempt with an unknown outcome was committed.
-    const last = replica.remote?.segments.at(-1)
-    if (last?.sequence !== segment.sequence || last.nonce !== segment.nonce) return false
+    const lastSegment = replica.remote?.segments.at(-1)
+    if (lastSegment?.sequence !== segment.sequence || lastSegment.nonce !== segment.nonce) return false
     probe.uploaded(replica, segment.sizeBytes)
     if (gap !== null) probe.gapCommitted(replica, segment.baseOffset, segment.endOffset)
     return true
   }
 
-  async #uploadDue(own: OwnStore, leadership: Leadership): Promise<RemoteSegment | null> {
-    const [due] = dueSegments(leadership.replica, this.#options.retentionNowMs())
-    if (due === undefined) return null
-    this.#charge(objectBytesOf(leadership.replica, due))
-    return uploadSegment({ ...this.#options, buffers: this.#buffers }, own, leadership, due)
+  async #uploadDue(store: OwnStore, leadership: Leadership): Promise<RemoteSegment | null> {
+    const [dueSegment] = dueSegments(leadership.replica, this.#options.retentionNowMs())
+    if (dueSegment === undefined) return null
+    this.#charge(objectBytesOf(leadership.replica, dueSegment))
+    return uploadSegment({ ...this.#options, buffers: this.#buffers }, store, leadership, dueSegment)
   }
 
   async #copy(leadership: Leadership, onStored: () => void): Promise<boolean> {
     const { stores, probe } = this.#options
     const { replica } = leadership
-    const own = await stores.own()
+    const store = await stores.own()
     const segment = this.#firstWithOrigin(leadership, replica.remote)
     if (segment === undefined || leadership.endedBy !== null) return false
     this.#charge(segment.sizeBytes)
-    await copySegment(this.#options, own, replica, segment)
+    await copySegment(this.#options, store, replica, segment)
     onStored()
-    const copied = { kind: 'copied', storeId: own.storeId, offset: segment.baseOffset + 1 } as const
-    if ((await this.#commits.commit(leadership, () => copied)) !== 'NONE') return false
+    const change = { kind: 'copied', storeId: store.storeId, offset: segment.baseOffset + 1 } as const
+    if ((await this.#commits.commit(leadership, () => change)) !== 'NONE') return false
     probe.uploaded(replica, segment.sizeBytes)
     return true
   }
 
-  /** Only a restore adds origins, before any leadership begins. */
+  /** The first restored segment still in the old store. Only a restore adds those, so a negative result is cached. */
   #firstWithOrigin(leadership: Leadership, remote: RemoteLog | null): RemoteSegment | undefined {
     if (this.#withoutOrigins.has(leadership)) return undefined
     const segment = remote?.segments.find(({ origin }) => origin !== undefined)
@@ -183,15 +187,15 @@ export class Uploader {
   #isAdmitted(): boolean {
     const rate = this.#options.settings()['remote.log.manager.copy.max.bytes.per.second']
     // A new limit applies at once.
-    if (rate !== this.#rate) this.#admittedMs = 0
+    if (rate !== this.#rate) this.#throttledUntilMs = 0
     this.#rate = rate
-    return this.#admittedMs <= this.#options.clock.monotonicMs()
+    return this.#throttledUntilMs <= this.#options.clock.monotonicMs()
   }
 
-  /** An unused scan interval counts as credit, because a throttled transfer starts only with a scan. */
+  /** Charges the rate limit, with up to one scan interval of credit, as throttled transfers start only on a scan. */
   #charge(bytes: number): void {
-    const fromMs = Math.max(this.#admittedMs, this.#options.clock.monotonicMs() - SCAN_MS)
-    this.#admittedMs = fromMs + (bytes * 1_000) / this.#rate
+    const fromMs = Math.max(this.#throttledUntilMs, this.#options.clock.monotonicMs() - SCAN_MS)
+    this.#throttledUntilMs = fromMs + (bytes * 1_000) / this.#rate
   }
 }
 
@@ -219,7 +223,7 @@ function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | nu
   return offset < 0 ? null : { kind: 'trim', offset }
 }
 
-/** The local bytes that are not in the remote log as well (KAFKA-20732). Unreadable ones delete nothing. */
+/** The local bytes that are not also in the remote log (KAFKA-20732). 0 if unreadable, which deletes no extra data. */
 function bytesAfter({ log }: Replica, offset: number): number {
   try {
     return log.bytesBetween(offset, log.logEndOffset)

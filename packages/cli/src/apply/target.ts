@@ -37,7 +37,7 @@ export async function targetOf(call: Call<TargetOptions>, cluster: ClusterClient
   }
 }
 
-/** Null for a client certificate or a token, which the broker maps to a principal by its own rules. */
+/** The CLI's own principal. Null for a client certificate or a token, which the broker maps by its own rules. */
 function callerOf({ options: { principal, security } }: Call<TargetOptions>): string | null {
   if (principal !== undefined) return principalOf(principal)
   const { login, tls } = security ?? {}

@@ -23,9 +23,9 @@ const TARGET_OPTIONS = [
 
 /** Throws UsageError for an option that would have no effect. */
 export function checkOptions(options: RestoreOptions, source: 'bucket' | 'cluster' | 'broker'): void {
-  const reject = (names: readonly (keyof RestoreOptions)[], why: string): void => {
+  const reject = (names: readonly (keyof RestoreOptions)[], reason: string): void => {
     const option = names.find(name => options[name] !== undefined)
-    if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${why}`)
+    if (option !== undefined) throw new UsageError(`--${option.replace(/[A-Z]/g, '-$&').toLowerCase()} ${reason}`)
   }
   if (source !== 'bucket') reject(['at', 'list'], 'requires the URL of an object store: a backup directory has one cut')
   if (source !== 'bucket') reject(['skipDamaged'], 'requires the URL of an object store')

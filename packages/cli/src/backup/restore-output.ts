@@ -54,8 +54,10 @@ export function printCorruption({ stdout }: Io, damage: readonly string[]): void
 function printStoreNotes({ stdout }: Io, { remoteSegments, origins }: RemoteSummary): void {
   stdout.line('NEW_URL must be an unused prefix: a restored cluster never writes to the old one')
   if (remoteSegments === 0) return
-  const where = printable(origins.join(' and '))
-  stdout.line(`keep ${where} readable until the brokers have copied its ${remoteSegments} remote segments to NEW_URL`)
+  const originUrls = printable(origins.join(' and '))
+  stdout.line(
+    `keep ${originUrls} readable until the brokers have copied its ${remoteSegments} remote segments to NEW_URL`
+  )
 }
 
 /** Without --secure the data of a secured broker would be served without TLS and authentication. */
@@ -68,18 +70,18 @@ function startHint(
 
 export function printClusterCheck(
   { io, options }: Call<RestoreOptions>,
-  saved: SavedCluster,
+  backup: SavedCluster,
   plan: RestorePlan,
   damage: readonly string[]
 ): void {
-  const { location, cut, logs, createdAt } = saved
+  const { location, cut, logs, createdAt } = backup
   const bytes = logs.reduce((sum, log) => sum + log.bytes, 0)
-  if (options.json) printJson(io.stdout, { ...summaryOf(saved, plan), bytes, damage })
+  if (options.json) printJson(io.stdout, { ...summaryOf(backup, plan), bytes, damage })
   else {
     const { remoteSegments, remoteBytes } = remoteSummary(plan)
-    const remote = remoteSegments > 0 ? `, and ${remoteSegments} remote segments, ${formatBytes(remoteBytes)}` : ''
-    const what = `${logs.length} partitions as of ${createdAt}, ${formatBytes(bytes)}${remote}`
-    io.stdout.line(`${location}${cut === undefined ? '' : `, cut ${cut.name}`}: ${what}`)
+    const remoteText = remoteSegments > 0 ? `, and ${remoteSegments} remote segments, ${formatBytes(remoteBytes)}` : ''
+    const summary = `${logs.length} partitions as of ${createdAt}, ${formatBytes(bytes)}${remoteText}`
+    io.stdout.line(`${location}${cut === undefined ? '' : `, cut ${cut.name}`}: ${summary}`)
     printCorruption(io, damage)
     if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
     else if (cut !== undefined) io.stdout.line(cut.alternatives)
@@ -88,16 +90,22 @@ export function printClusterCheck(
 
 export function printClusterRestore(
   { io, options }: Call<RestoreOptions>,
-  restored: RestoredCluster<ClusterPlan>
+  restoredCluster: RestoredCluster<ClusterPlan>
 ): void {
-  const { saved, plan, layout, bytes, damage, skipped } = restored
+  const { saved, plan, layout, bytes, damage, skipped } = restoredCluster
   const { clusterId, reducedCount, droppedSettings } = plan
   const { brokerIds, roots, logDirs } = layout
   if (options.json) {
     const brokers = [...logDirs].map(([nodeId, directories]) => ({ nodeId, logDirs: directories }))
-    const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage: [...skipped, ...damage], clusterId }
+    const summaryFields = {
+      ...summaryOf(saved, plan),
+      bytes,
+      logDirs: roots,
+      damage: [...skipped, ...damage],
+      clusterId
+    }
     return printJson(io.stdout, {
-      ...common,
+      ...summaryFields,
       brokerIds,
       brokers,
       untieredTopics: plan.untieredTopics,
@@ -105,9 +113,11 @@ export function printClusterRestore(
       droppedSettings
     })
   }
-  const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
-  const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
-  io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
+  const brokersText = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
+  const timeText = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
+  io.stdout.line(
+    `${roots.join(', ')}: ${brokersText}; ${saved.logs.length} partitions as of ${timeText}, ${formatBytes(bytes)}`
+  )
   printSkipped(io, skipped)
   printCorruption(io, damage.slice(0, CORRUPTION_LINES_MAX))
   if (damage.length > CORRUPTION_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
@@ -122,22 +132,22 @@ export function printClusterRestore(
     io.stdout.line(`all records of these tiered topics are now on the disks: ${plan.untieredTopics.join(', ')}`)
     io.stdout.line('to tier them again, set remote.storage.url to an unused prefix, and remote.storage.enable=true')
   }
-  printStart(io, restored)
+  printStart(io, restoredCluster)
   if (saved.cut === undefined) return
   printStoreNotes(io, remoteSummary(plan))
-  printSecurityNotes(io, restored)
+  printSecurityNotes(io, restoredCluster)
 }
 
-function printSkipped(io: Io, skipped: readonly string[]): void {
-  if (skipped.length === 0) return
-  printCorruption(io, skipped)
+function printSkipped(io: Io, skippedRanges: readonly string[]): void {
+  if (skippedRanges.length === 0) return
+  printCorruption(io, skippedRanges)
   io.stdout.line('these records are left out. In their partitions, transactions may be torn, and aborted records and')
   io.stdout.line('deleted keys may return; in _schemas, the ids of lost schemas may be assigned again')
 }
 
 function printStart({ stdout }: Io, { saved, plan, layout }: RestoredCluster<ClusterPlan>): void {
   const { brokerIds, roots, logDirs } = layout
-  // A bucket has no secure directory, so the user that `--secure` creates is the evidence.
+  // A bucket has no secure directory, so detect a secured cluster by the admin user that `--secure` creates.
   const hintFor = (directories: readonly string[]): string =>
     saved.cut === undefined
       ? startHint(directories)
@@ -168,12 +178,20 @@ export function printBrokerRestore(
 ): void {
   const summary = remoteSummary({ remoteLogs: remote?.logs ?? [] })
   if (options.json) {
-    const tiered = manifest.tieredPartitions !== undefined && { ...summary, shortened: remote?.shortened ?? [] }
+    const tieringFields = manifest.tieredPartitions !== undefined && { ...summary, shortened: remote?.shortened ?? [] }
     const { createdAt } = manifest
-    printJson(io.stdout, { backup: source, createdAt, ...copied, logDirs: targets, damage, ...cluster, ...tiered })
+    printJson(io.stdout, {
+      backup: source,
+      createdAt,
+      ...copied,
+      logDirs: targets,
+      damage,
+      ...cluster,
+      ...tieringFields
+    })
   } else {
-    const what = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
-    io.stdout.line(`${targets.join(', ')}: ${what}`)
+    const contentsText = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
+    io.stdout.line(`${targets.join(', ')}: ${contentsText}`)
     printCorruption(io, damage)
     if (cluster !== null) printOtherBrokers(io, cluster)
     if (remote === null) io.stdout.line('tiering is disabled, and tiered partitions have only their local records')
@@ -194,7 +212,7 @@ function printOtherBrokers({ stdout }: Io, { clusterId, others, missing, missing
   )
   if (missing.length === 0) return
   const names = missing.slice(0, PARTITION_NAMES_MAX).join(', ')
-  const more = missing.length > PARTITION_NAMES_MAX ? ', …' : ''
-  stdout.line(`${missing.length} partitions had replicas only on other brokers: ${names}${more}`)
+  const ellipsis = missing.length > PARTITION_NAMES_MAX ? ', …' : ''
+  stdout.line(`${missing.length} partitions had replicas only on other brokers: ${names}${ellipsis}`)
   stdout.line(`they are offline; to recreate them empty, start with --set log.dirs.lost=${missingId}`)
 }

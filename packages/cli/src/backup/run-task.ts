@@ -19,19 +19,19 @@ async function withProgress<T>(
 ): Promise<T> {
   let bytes = 0
   let isInterrupted = false
-  const undo = io.onInterrupt(() => {
+  const removeInterruptHandler = io.onInterrupt(() => {
     isInterrupted = true
   })
   const isShown = options.progress === true || io.stderr.isTty
   const progress = new Progress({ clock: io.clock, sink: io.stderr, isShown, amount: () => ({ bytes }) })
   try {
-    return await run(more => {
+    return await run(addedBytes => {
       if (isInterrupted) throw new InterruptedError('interrupted before the copy was complete')
-      bytes += more
+      bytes += addedBytes
     })
   } finally {
     progress.stop()
-    undo()
+    removeInterruptHandler()
   }
 }
 

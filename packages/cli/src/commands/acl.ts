@@ -183,12 +183,12 @@ function resourcesOf(options: ResourceOptions): Resource[] {
   ]
 }
 
-/** `describe-configs` is DESCRIBE_CONFIGS. Throws UsageError. */
+/** Parses an operation name, such as `describe-configs` for DESCRIBE_CONFIGS. Throws UsageError. */
 function operationOf(text: string): AnyOperation {
   const word = text.toUpperCase().replaceAll('-', '_')
   if (Object.hasOwn(OPERATION_CODES, word)) return word as AnyOperation
-  const known = Object.keys(OPERATION_CODES).map(lower).join(', ')
-  throw new UsageError(`'${text}' is not an operation; expected one of ${known}`)
+  const operationNames = Object.keys(OPERATION_CODES).map(lower).join(', ')
+  throw new UsageError(`'${text}' is not an operation; expected one of ${operationNames}`)
 }
 
 /** Describes an ACL, such as `User:alice may write topic orders`. */

@@ -73,10 +73,11 @@ async function runBrokerBackup(call: Call<BackupOptions>, target: string): Promi
 
 /** The directories that --log-dirs names, or else those of the running broker. */
 async function logDirectories(call: Call<BackupOptions>): Promise<readonly string[]> {
-  const named = namedDirectories(call.options.logDirs ?? '')
-  const invalid = named.find(directory => clusterIdOf(directory) === null)
-  if (invalid !== undefined) throw new UsageError(`--log-dirs: ${invalid} is not a broker's log directory`)
-  if (named.length > 0) return named
+  const directories = namedDirectories(call.options.logDirs ?? '')
+  const invalidDirectory = directories.find(directory => clusterIdOf(directory) === null)
+  if (invalidDirectory !== undefined)
+    throw new UsageError(`--log-dirs: ${invalidDirectory} is not a broker's log directory`)
+  if (directories.length > 0) return directories
   return withCluster(call, requireLocalLogDirs).catch((error: unknown) => {
     if (!(error instanceof WireError)) throw error
     throw new UnreachableError(`${error.message}; for a stopped broker, pass its directories with --log-dirs`)

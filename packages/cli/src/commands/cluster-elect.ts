@@ -30,34 +30,34 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
 
     if (electable.length > 0 && options.unclean && !(await confirmDataLoss(call, electable))) return ExitCode.failure
     const results = electable.length === 0 ? [] : await electLeaders(cluster, electable, { isUnclean })
-    const elected = [...results, ...blocked]
-    if (elected.length > 0 || unreadable.length === 0) report(call, elected)
+    const allResults = [...results, ...blocked]
+    if (allResults.length > 0 || unreadable.length === 0) report(call, allResults)
     for (const replica of unreadable) {
       io.stderr.line(
         `the leader of ${partitionName(replica)} cannot read its log: ${diskRecoveryRemedy(replica.broker)}`
       )
     }
     if (unreadable.length > 0) return ExitCode.failure
-    return elected.every(({ problem }) => problem === null) ? ExitCode.ok : ExitCode.failure
+    return allResults.every(({ problem }) => problem === null) ? ExitCode.ok : ExitCode.failure
   })
 }
 
 async function confirmDataLoss(call: Call<ElectOptions>, electable: readonly PartitionState[]): Promise<boolean> {
   const { io } = call
-  const what = `${counted(electable.length, 'partition')} (${abbreviatedList(electable.map(partitionName))})`
-  io.stderr.line(`${what} would lose the records that only the offline replicas have. The loss is permanent,`)
+  const partitionsText = `${counted(electable.length, 'partition')} (${abbreviatedList(electable.map(partitionName))})`
+  io.stderr.line(`${partitionsText} would lose the records that only the offline replicas have. The loss is permanent,`)
   io.stderr.line('even if those brokers return. Consumers may already have read these records.')
   return confirmChange(call, 'accept the data loss?')
 }
 
-function report({ io, options }: Call<ElectOptions>, elected: readonly ElectionResult[]): void {
-  if (options.json) return printJson(io.stdout, elected)
-  if (elected.length === 0) {
+function report({ io, options }: Call<ElectOptions>, results: readonly ElectionResult[]): void {
+  if (options.json) return printJson(io.stdout, results)
+  if (results.length === 0) {
     return io.stdout.line(
       options.unclean ? 'every partition has a leader' : 'every partition is led by its preferred leader'
     )
   }
-  printTable(io.stdout, elected, [
+  printTable(io.stdout, results, [
     { title: 'PARTITION', value: row => row.partition, canTruncate: true },
     { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
     { title: '', value: row => row.problem ?? '', wraps: true }

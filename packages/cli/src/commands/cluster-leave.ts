@@ -36,8 +36,8 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
 async function confirmPlan(call: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
   const { io, options } = call
   if (!options.json && plan.moves.length > 0) printPlan(io.stdout, plan)
-  const fewer = fewerReplicasWarning(plan)
-  if (fewer !== null) io.stderr.line(`${fewer}: too few brokers remain`)
+  const warning = fewerReplicasWarning(plan)
+  if (warning !== null) io.stderr.line(`${warning}: too few brokers remain`)
   if (options.dryRun) return false
   return confirmChange(call, `decommission broker ${id}?`)
 }

@@ -16,9 +16,9 @@ export async function clusterLogDirs(call: Call<InternalOption>): Promise<number
   const { io, options } = call
   const directories = await withCluster(call, async cluster => {
     const { brokers } = await cluster.retry(() => cluster.metadata([]))
-    const found: Directory[] = []
-    for (const { nodeId } of brokers) found.push(...(await describeBroker(cluster, nodeId)))
-    return found
+    const logDirs: Directory[] = []
+    for (const { nodeId } of brokers) logDirs.push(...(await describeBroker(cluster, nodeId)))
+    return logDirs
   })
   if (options.json) printJson(io.stdout, directories)
   else for (const directory of directories) print(io.stdout, directory, options)
@@ -58,11 +58,11 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   sink.line(
     `${formatBytes(bytes)} in ${partitions.length} partitions; ${formatBytes(usableBytes)} of ${formatBytes(diskBytes)} free`
   )
-  const shown = partitions.filter(({ isInternal }) => internal || !isInternal)
-  const left = partitions.length - shown.length
-  if (left > 0) sink.line(`${left} partitions of internal topics are hidden; --internal shows them`)
-  if (shown.length === 0) return
-  printTable(sink, shown, [
+  const visiblePartitions = partitions.filter(({ isInternal }) => internal || !isInternal)
+  const hiddenCount = partitions.length - visiblePartitions.length
+  if (hiddenCount > 0) sink.line(`${hiddenCount} partitions of internal topics are hidden; --internal shows them`)
+  if (visiblePartitions.length === 0) return
+  printTable(sink, visiblePartitions, [
     { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), canTruncate: true },
     { title: 'PARTITION', value: row => row.partition, align: 'right' },
     { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }

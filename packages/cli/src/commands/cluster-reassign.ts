@@ -77,11 +77,11 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
   else if (isBegun) {
-    const what = counted(plan.moves.length, 'partition')
+    const partitionsText = counted(plan.moves.length, 'partition')
     io.stdout.line(
       options.watch
-        ? `${what} reassigned`
-        : `started reassigning ${what}; \`streambus cluster status\` shows the progress`
+        ? `${partitionsText} reassigned`
+        : `started reassigning ${partitionsText}; \`streambus cluster status\` shows the progress`
     )
   }
   return isBegun || options.dryRun || plan.moves.length === 0 ? ExitCode.ok : ExitCode.failure
@@ -98,13 +98,13 @@ function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: C
     case 'planned':
       return outcome.moves
     case 'target-not-live': {
-      const live = outcome.liveIds.join(', ')
-      throw new UsageError(`--brokers: '${ids?.[outcome.position]}' is not a live broker; live brokers: ${live}`)
+      const liveIdsText = outcome.liveIds.join(', ')
+      throw new UsageError(`--brokers: '${ids?.[outcome.position]}' is not a live broker; live brokers: ${liveIdsText}`)
     }
     case 'too-few-brokers': {
-      const live = counted(outcome.brokerCount, 'broker')
+      const brokersText = counted(outcome.brokerCount, 'broker')
       throw new UsageError(
-        `--replicas ${options.replicas ?? 1}: each replica needs its own broker, and there are ${live}`
+        `--replicas ${options.replicas ?? 1}: each replica needs its own broker, and there are ${brokersText}`
       )
     }
     case 'replica-down': {
@@ -120,8 +120,9 @@ function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: C
 async function confirmPlan(call: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
   const { io, options } = call
   if (!options.json) printPlan(io.stdout, plan)
-  const fewer = fewerReplicasWarning(plan)
-  if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each replica needs its own broker`)
+  const warning = fewerReplicasWarning(plan)
+  if (warning !== null && options.replicas === undefined)
+    io.stderr.line(`${warning}: each replica needs its own broker`)
   if (options.dryRun) return false
   return confirmChange(call, 'start the reassignment?')
 }
@@ -133,17 +134,17 @@ async function cancelReassignments(
 ): Promise<number> {
   const { io, args, options } = call
   await applyThrottle(call, cluster)
-  const selected = moves.filter(({ topic }) => args.length === 0 || args.includes(topic))
+  const toCancel = moves.filter(({ topic }) => args.length === 0 || args.includes(topic))
   if (!options.dryRun)
     await submitReassignments(
       cluster,
-      selected.map(move => ({ ...move, target: null }))
+      toCancel.map(move => ({ ...move, target: null }))
     )
-  if (options.json) printJson(io.stdout, { cancelled: selected.map(partitionName), isDone: options.dryRun !== true })
-  else if (selected.length === 0) io.stdout.line('no reassignment is in progress')
+  if (options.json) printJson(io.stdout, { cancelled: toCancel.map(partitionName), isDone: options.dryRun !== true })
+  else if (toCancel.length === 0) io.stdout.line('no reassignment is in progress')
   else
     io.stdout.line(
-      `reassignment of ${counted(selected.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
+      `reassignment of ${counted(toCancel.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
     )
   return ExitCode.ok
 }

@@ -38,13 +38,13 @@ interface Status {
   readonly findings: readonly ClusterFinding[]
   /** Replica sizes of the partitions being reassigned. */
   readonly sizes: ReplicaSizes
-  /** Not a finding: the cluster is healthy, and operators delay finalizing to keep the option of a rollback. */
+  /** Not reported as a problem, because operators delay finalizing an upgrade to keep the option of a rollback. */
   readonly pendingUpgrade: PendingUpgrade | null
-  /** Null: there is no object store. */
+  /** Null if the cluster has no object store. */
   readonly remoteStorage: RemoteStatus | null
 }
 
-const MOVES_MAX = 10
+const REASSIGNMENT_ROWS_MAX = 10
 /** Raft's terms for the values of the JSON field `metadata`. */
 const QUORUM_ROLES: Readonly<Record<string, string>> = { leads: 'leader', votes: 'voter', follows: 'observer' }
 
@@ -80,16 +80,16 @@ async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader
 }
 
 function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerState) {
-  const own = partitions.filter(({ replicas }) => replicas.includes(id))
-  const has = (members: readonly { readonly id: number }[] = []): boolean => members.some(each => each.id === id)
-  const follows = has(quorum?.observers) ? 'follows' : null
+  const hostedPartitions = partitions.filter(({ replicas }) => replicas.includes(id))
+  const isMemberOf = (members: readonly { readonly id: number }[] = []): boolean => members.some(each => each.id === id)
+  const observerRole = isMemberOf(quorum?.observers) ? 'follows' : null
   return {
     id,
     ...broker,
-    leads: own.filter(({ leader }) => leader === id).length,
-    replicas: own.length,
-    notInSync: own.filter(({ inSync }) => !inSync.includes(id)).length,
-    metadata: quorum?.leaderId === id ? 'leads' : has(quorum?.voters) ? 'votes' : follows
+    leads: hostedPartitions.filter(({ leader }) => leader === id).length,
+    replicas: hostedPartitions.length,
+    notInSync: hostedPartitions.filter(({ inSync }) => !inSync.includes(id)).length,
+    metadata: quorum?.leaderId === id ? 'leads' : isMemberOf(quorum?.voters) ? 'votes' : observerRole
   }
 }
 
@@ -160,15 +160,15 @@ function printPendingUpgrade(sink: Sink, { pendingUpgrade, state }: Status): voi
 function printReassignments(sink: Sink, { state, sizes }: Status): void {
   const { moves } = state
   if (moves.length === 0) return
-  const shown = moves.slice(0, MOVES_MAX)
+  const rows = moves.slice(0, REASSIGNMENT_ROWS_MAX)
   const ids = (brokers: readonly number[]): string => brokers.join(',') || '-'
   sink.line('')
-  printTable<OngoingReassignment>(sink, shown, [
+  printTable<OngoingReassignment>(sink, rows, [
     { title: 'REASSIGNING', value: partitionName, canTruncate: true },
     { title: 'ADDING', value: ({ adding }) => ids(adding) },
     { title: 'REMOVING', value: ({ removing }) => ids(removing) },
     { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
   ])
-  const copied = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
-  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copied * 100)} % copied`)
+  const copiedFraction = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
+  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copiedFraction * 100)} % copied`)
 }

@@ -18,18 +18,18 @@ const NAMES_TIMEOUT_MS = 500
 /** Prints one completion per line for the last word, with its description after a tab. Prints nothing on an error. */
 export async function complete(call: Call, program: Command): Promise<number> {
   const words = [...call.args]
-  const typed = words.pop() ?? ''
+  const prefix = words.pop() ?? ''
   const { command, position, pendingOption } = locate(program, words)
   const candidates =
     pendingOption !== null
       ? optionValues(pendingOption)
-      : typed.startsWith('-')
+      : prefix.startsWith('-')
         ? [...flags(command), ...flags(program)]
         : command.commands.length > 0
           ? subcommands(command)
           : await argumentValues(call, command, position)
   for (const { value, meaning } of candidates) {
-    if (value.startsWith(typed)) call.io.stdout.line(meaning === '' ? value : `${value}\t${meaning}`)
+    if (value.startsWith(prefix)) call.io.stdout.line(meaning === '' ? value : `${value}\t${meaning}`)
   }
   return ExitCode.ok
 }
@@ -72,8 +72,9 @@ function subcommands(command: Command): Candidate[] {
 }
 
 async function argumentValues(call: Call, command: Command, position: number): Promise<Candidate[]> {
-  const declared = command.registeredArguments
-  const argument = declared[position] ?? (declared.at(-1)?.variadic ? declared.at(-1) : undefined)
+  const declaredArguments = command.registeredArguments
+  const argument =
+    declaredArguments[position] ?? (declaredArguments.at(-1)?.variadic ? declaredArguments.at(-1) : undefined)
   if (argument === undefined) return []
   if (argument.argChoices !== undefined) return argument.argChoices.map(value => ({ value, meaning: '' }))
   if (argument.name() === 'kind') return ['topic', 'group', 'broker'].map(value => ({ value, meaning: '' }))
@@ -83,11 +84,11 @@ async function argumentValues(call: Call, command: Command, position: number): P
   return isTopic ? topicNames(call, call.args.at(-1) ?? '') : []
 }
 
-function topicNames(call: Call, typed: string): Promise<Candidate[]> {
+function topicNames(call: Call, prefix: string): Promise<Candidate[]> {
   return names(call, 'topic', async cluster => {
     const { topics } = await cluster.metadata(null)
     // A leading underscore selects internal topics.
-    return topics.filter(({ isInternal }) => !isInternal || typed.startsWith('_')).map(({ name }) => name ?? '')
+    return topics.filter(({ isInternal }) => !isInternal || prefix.startsWith('_')).map(({ name }) => name ?? '')
   })
 }
 

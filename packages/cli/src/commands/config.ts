@@ -53,8 +53,8 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
     await alterConfigs(cluster, { ...resource, changes: settings }, validateOnly)
     // The change has succeeded, so a failure to describe it is not an error.
     const names = settings.map(setting => setting.name)
-    const ignored = await settingsWithoutEffect(cluster, resource, names).catch(() => [])
-    if (ignored.length > 0) io.stderr.line(`streambus: no effect in StreamBus: ${ignored.join(', ')}`)
+    const ignoredSettings = await settingsWithoutEffect(cluster, resource, names).catch(() => [])
+    if (ignoredSettings.length > 0) io.stderr.line(`streambus: no effect in StreamBus: ${ignoredSettings.join(', ')}`)
     const showsRetention = resource.type === ConfigResourceType.topic && !validateOnly
     return showsRetention ? readEffectiveRetention(cluster, name).catch(() => null) : null
   })

@@ -43,7 +43,7 @@ export interface ConsumeOptions extends AdminOption {
 const RETRY_TIMEOUT_MS = 60_000
 const REJECTION_TEXT = 'the broker rejects fetches'
 
-interface State {
+interface ConsumeState {
   records: number
   bytes: number
   isInterrupted: boolean
@@ -57,7 +57,7 @@ export async function consume(call: Call<ConsumeOptions>): Promise<number> {
     throw new UsageError('--group and --partition are mutually exclusive: the group assigns the partitions')
   }
   if (options.group === '') throw new UsageError('--group must not be empty')
-  const state: State = { records: 0, bytes: 0, isInterrupted: false }
+  const state: ConsumeState = { records: 0, bytes: 0, isInterrupted: false }
   const progress = new Progress({
     clock: io.clock,
     sink: io.stderr,
@@ -77,29 +77,29 @@ export async function consume(call: Call<ConsumeOptions>): Promise<number> {
   return state.isInterrupted && !options.follow ? ExitCode.interrupted : ExitCode.ok
 }
 
-async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, state: State): Promise<void> {
+async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, state: ConsumeState): Promise<void> {
   const { io, options } = call
   const isDone = (): boolean => state.isInterrupted || state.records >= countMaxOf(options) || io.stdout.isBroken
-  const interrupted = Promise.withResolvers<void>()
-  const undo = io.onInterrupt(() => {
+  const interrupt = Promise.withResolvers<void>()
+  const removeInterruptHandler = io.onInterrupt(() => {
     state.isInterrupted = true
-    interrupted.resolve()
+    interrupt.resolve()
     // A group member must still commit and leave.
     if (options.group === undefined) void cluster.destroy()
   })
   try {
-    await read(call, cluster, { state, isDone, interrupted: interrupted.promise })
+    await read(call, cluster, { state, isDone, interrupted: interrupt.promise })
   } catch (error) {
-    if (!isDone()) throw explained(error, call)
+    if (!isDone()) throw toCliError(error, call)
   } finally {
-    undo()
+    removeInterruptHandler()
     // Abort a fetch that is still waiting for records.
     await cluster.destroy()
   }
 }
 
 interface ReadControl {
-  readonly state: State
+  readonly state: ConsumeState
   readonly isDone: () => boolean
   readonly interrupted: Promise<void>
 }
@@ -116,7 +116,7 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control:
   const stopsAtEnd = options.follow !== true
   const defaultTimeoutMs = stopsAtEnd ? RETRY_TIMEOUT_MS : Number.POSITIVE_INFINITY
   const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : defaultTimeoutMs
-  const common = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: outageReporter(call) }
+  const consumerOptions = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: outageReporter(call) }
   const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
     const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
@@ -127,24 +127,24 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control:
   if (options.group !== undefined) {
     const notice = (text: string): void => io.stderr.line(`streambus: ${text}`)
     const flush = (): Promise<boolean> => io.stdout.flushed().then(() => !io.stdout.isBroken)
-    const own = { groupId: options.group, partitions, start, makeDeliver, flush, interrupted, notice }
-    await new GroupConsumer({ ...common, ...own }).run()
+    const groupOptions = { groupId: options.group, partitions, start, makeDeliver, flush, interrupted, notice }
+    await new GroupConsumer({ ...consumerOptions, ...groupOptions }).run()
     return
   }
   const ranges = await resolveRanges(cluster, topic, { start, partitions })
-  await new Consumer({ ...common, ranges, deliver: makeDeliver(ranges) }).run()
+  await new Consumer({ ...consumerOptions, ranges, deliver: makeDeliver(ranges) }).run()
 }
 
 /** Restates an error of the consumer in terms of this command's options. */
-function explained(error: unknown, { args: [topic], options: { group } }: Call<ConsumeOptions>): unknown {
+function toCliError(error: unknown, { args: [topic], options: { group } }: Call<ConsumeOptions>): unknown {
   if (error instanceof StartOutOfRangeError) return new UsageError(`--${error.message}`)
   if (!(error instanceof CorruptPartitionsError)) return error
   const lines = [...error.batches].map(([partition, { offset, next, message }]) => {
-    const skip =
+    const skipHint =
       group === undefined
         ? `--partition ${partition} --offset ${next}`
         : `streambus group reset-offsets ${group} --topic ${topic}:${partition} --to-offset ${next} --execute`
-    return `partition ${partition} of ${topic} is corrupt at offset ${offset} (${message}), in transit or on the broker's disk; skip the batch with ${skip}`
+    return `partition ${partition} of ${topic} is corrupt at offset ${offset} (${message}), in transit or on the broker's disk; skip the batch with ${skipHint}`
   })
   return new Error(lines.join('\n'))
 }
@@ -176,7 +176,7 @@ function outageReporter(call: Call<ConsumeOptions>): (error: unknown, failures: 
 interface Delivery {
   readonly ranges: ReadonlyMap<number, Range>
   readonly stopsAtEnd: boolean
-  readonly state: State
+  readonly state: ConsumeState
   /** Null if records are printed without schema decoding. */
   readonly schemas: ReadSchemas | null
 }
@@ -195,12 +195,12 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
         })
   return ({ partition, batches, next }: Fetched): Promise<void> | null => {
     const range = ranges.get(partition) as Range
-    const until = stopsAtEnd ? range.end : Number.POSITIVE_INFINITY
+    const endOffset = stopsAtEnd ? range.end : Number.POSITIVE_INFINITY
     try {
       walkRecords(batches, record => {
         // A batch may start before the requested offset and extend past the end offset.
         if (record.offset < range.next) return true
-        if (record.offset >= until) return false
+        if (record.offset >= endOffset) return false
         print(schemas?.decoded(record) ?? record, partition)
         range.next = record.offset + 1
         state.records++
@@ -215,15 +215,15 @@ function deliverer({ io, args, options }: Call<ConsumeOptions>, { ranges, stopsA
   }
 }
 
-function choosePartitions({ name, partitions }: TopicMetadata, requested: readonly string[]): number[] {
-  const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-  if (requested.length === 0) return all
-  return requested
+function choosePartitions({ name, partitions }: TopicMetadata, partitionArgs: readonly string[]): number[] {
+  const allPartitions = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
+  if (partitionArgs.length === 0) return allPartitions
+  return partitionArgs
     .flatMap(text => text.split(','))
     .map(text => {
       const partition = parseInteger(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
-      if (all.includes(partition)) return partition
-      throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${all.length - 1}`)
+      if (allPartitions.includes(partition)) return partition
+      throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${allPartitions.length - 1}`)
     })
 }
 

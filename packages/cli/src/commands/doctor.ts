@@ -31,7 +31,7 @@ export interface DoctorOptions extends AdminOption {
 }
 
 /** Timeout per check, even if --timeout is longer. */
-const LIMIT_MS = 5_000
+const CHECK_TIMEOUT_MS = 5_000
 
 /** Exit code 1 if a check failed; warnings do not affect it. */
 export async function doctor(call: Call<DoctorOptions>): Promise<number> {
@@ -40,16 +40,16 @@ export async function doctor(call: Call<DoctorOptions>): Promise<number> {
   const file = options.config === undefined ? null : await fileOf(options.config)
   const bootstrap = bootstrapAddresses(options.bootstrap)
   const { address, missing } = await findAdminPort(call)
-  const gathered = await gather({
+  const facts = await gather({
     bootstrap,
     admin: address,
     file,
     clock: io.clock,
-    limitMs: Math.min(options.timeout, LIMIT_MS),
+    limitMs: Math.min(options.timeout, CHECK_TIMEOUT_MS),
     security: options.security ?? null,
     intervalMs: options.interval
   })
-  const findings = runChecks({ ...gathered, adminMissing: missing })
+  const findings = runChecks({ ...facts, adminMissing: missing })
   if (options.json) printJsonReport(io.stdout, findings)
   else printReport(io.stdout, findings)
   return tally(findings).failed > 0 ? ExitCode.failure : ExitCode.ok
@@ -78,13 +78,16 @@ export function printReport(sink: Sink, findings: readonly Finding[]): void {
   const width = Math.max(...findings.map(({ check }) => check.length))
   for (const { check, state, found, wayOut } of findings) {
     const text = state === 'ok' || state === 'skipped' ? state : state.toUpperCase()
-    const shown = text.padEnd('SKIPPED'.length)
-    const colored = sink.isTty ? styleText(COLORS[state], shown, { stream: sink.stream }) : shown
+    const label = text.padEnd('SKIPPED'.length)
+    const coloredLabel = sink.isTty ? styleText(COLORS[state], label, { stream: sink.stream }) : label
     const line = wayOut === '' ? found : `${found}. ${capitalized(wayOut)}`
-    const indent = shown.length + width + 4
-    const [first = '', ...more] = wrapText(printable(line), Math.max(TEXT_WIDTH_MIN, sink.size.columns - indent))
-    sink.line(`${colored}  ${check.padEnd(width)}  ${first}`)
-    for (const each of more) sink.line(`${' '.repeat(indent)}${each}`)
+    const indent = label.length + width + 4
+    const [firstLine = '', ...continuationLines] = wrapText(
+      printable(line),
+      Math.max(TEXT_WIDTH_MIN, sink.size.columns - indent)
+    )
+    sink.line(`${coloredLabel}  ${check.padEnd(width)}  ${firstLine}`)
+    for (const each of continuationLines) sink.line(`${' '.repeat(indent)}${each}`)
   }
   const { failed, warning, ok, skipped } = tally(findings)
   sink.line(`${failed} failed, ${warning} ${warning === 1 ? 'warning' : 'warnings'}, ${ok} ok, ${skipped} skipped`)
@@ -122,7 +125,7 @@ async function readConfig(
   { path, bytes }: NonNullable<GatherOptions['file']>,
   limit: Pick<KafkaOptions, 'clock' | 'limitMs'>
 ): Promise<FileFacts> {
-  // This process's environment is not the broker's.
+  // Ignore environment variables, because the CLI's environment may differ from the broker's.
   const load = (): Promise<Config> => startConfig({ configFile: path, environment: {}, readFile: () => bytes })
   return { path, config: await attempt(path, load, limit) }
 }

@@ -29,26 +29,26 @@ export async function deleteConfirmed(
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
   if (!(await confirmChange(call, questionFor(groupIds, contents), 'deleted'))) return ExitCode.failure
-  const rejected = await withCluster(call, cluster => remove(cluster, groupIds))
-  const missing = rejected.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
-  const tolerated = new Set(options.ifExists ? missing.map(({ groupId }) => groupId) : [])
-  const failed = rejected.filter(({ groupId }) => !tolerated.has(groupId))
-  const done = groupIds
-    .filter(groupId => !failed.some(failure => failure.groupId === groupId))
-    .map(group => ({ group, deleted: !tolerated.has(group) }))
-  if (options.json) printJson(io.stdout, done)
+  const rejections = await withCluster(call, cluster => remove(cluster, groupIds))
+  const unknownGroups = rejections.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
+  const toleratedIds = new Set(options.ifExists ? unknownGroups.map(({ groupId }) => groupId) : [])
+  const failures = rejections.filter(({ groupId }) => !toleratedIds.has(groupId))
+  const results = groupIds
+    .filter(groupId => !failures.some(failure => failure.groupId === groupId))
+    .map(group => ({ group, deleted: !toleratedIds.has(group) }))
+  if (options.json) printJson(io.stdout, results)
   else {
-    for (const { group, deleted } of done) {
+    for (const { group, deleted } of results) {
       io.stdout.line(`group ${printable(group)} ${deleted ? 'deleted' : 'does not exist'}`)
     }
   }
-  throwFirst(failed)
+  throwFirst(failures)
   return ExitCode.ok
 }
 
 function questionFor(groupIds: readonly string[], contents: string): string {
-  const what = groupIds.length === 1 ? 'group' : `${groupIds.length} groups`
-  return `delete ${what} ${printable(groupIds.join(', '))} with ${contents}? This cannot be undone`
+  const subject = groupIds.length === 1 ? 'group' : `${groupIds.length} groups`
+  return `delete ${subject} ${printable(groupIds.join(', '))} with ${contents}? This cannot be undone`
 }
 
 function throwFirst([first, ...others]: readonly FailedDeletion[]): void {

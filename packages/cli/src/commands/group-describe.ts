@@ -29,36 +29,36 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   if (options.members && options.state) throw new UsageError('--members and --state are mutually exclusive')
   const isBrief = options.members === true || options.state === true
   const groupIds = [...new Set(args)]
-  let missing = new MissingBrokers()
+  let missingBrokers = new MissingBrokers()
   const readGroups = async (cluster: ClusterClient): Promise<GroupLag[]> => {
-    missing = new MissingBrokers()
-    const described = new Map((await describeGroups(cluster, groupIds)).map(each => [each.groupId, each]))
+    missingBrokers = new MissingBrokers()
+    const descriptions = new Map((await describeGroups(cluster, groupIds)).map(each => [each.groupId, each]))
     const groups: GroupDescription[] = []
     for (const groupId of groupIds) {
-      const each = described.get(groupId)
-      if (each !== undefined && isUnknownGroup(each)) await rejectShareGroup(cluster, groupId, 'describe')
-      if (each?.error) throw each.error
-      if (each?.group) groups.push(each.group)
+      const description = descriptions.get(groupId)
+      if (description !== undefined && isUnknownGroup(description)) await rejectShareGroup(cluster, groupId, 'describe')
+      if (description?.error) throw description.error
+      if (description?.group) groups.push(description.group)
     }
     if (isBrief) return groups.map(group => ({ group, partitions: [], totalLag: 0, knownLag: 0, deletedLag: 0 }))
-    return lagOfGroups(cluster, groups, missing)
+    return lagOfGroups(cluster, groups, missingBrokers)
   }
-  const printAll = (sink: Sink, found: readonly GroupLag[]): void => {
-    for (const each of found) print(sink, each, options)
+  const printAll = (sink: Sink, lags: readonly GroupLag[]): void => {
+    for (const each of lags) print(sink, each, options)
   }
   if (isWatching(call)) {
     return watchCluster(call, groupIds.join(', '), async cluster => {
-      const found = await readGroups(cluster)
-      return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
+      const currentLags = await readGroups(cluster)
+      return [...partialNotice(missingBrokers.ids), ...printedLines(io.stdout, sink => printAll(sink, currentLags))]
     })
   }
-  const found = await withCluster(call, readGroups)
-  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
-  if (!options.json) printAll(io.stdout, found)
+  const groupLags = await withCluster(call, readGroups)
+  for (const notice of partialNotice(missingBrokers.ids)) io.stderr.line(`streambus: ${notice}`)
+  if (!options.json) printAll(io.stdout, groupLags)
   else
     printJson(
       io.stdout,
-      found.map(each => toJson(each, isBrief))
+      groupLags.map(each => toJson(each, isBrief))
     )
   return ExitCode.ok
 }
@@ -79,12 +79,12 @@ function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
   }
 }
 
-function print(sink: Sink, found: GroupLag, { members, state }: GroupDescribeOptions): void {
-  const { group } = found
+function print(sink: Sink, groupLag: GroupLag, { members, state }: GroupDescribeOptions): void {
+  const { group } = groupLag
   sink.line(bold(sink, `Group ${group.groupId}`))
-  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', found.totalLag ?? 'unknown'] as const])])
+  printFacts(sink, [...facts(group), ...(members || state ? [] : [['lag', groupLag.totalLag ?? 'unknown'] as const])])
   if (members) printMembers(sink, group)
-  else if (!state) printPartitions(sink, found)
+  else if (!state) printPartitions(sink, groupLag)
 }
 
 function facts(group: GroupDescription): (readonly [string, string | number])[] {
@@ -141,7 +141,7 @@ function memberAssignment({ assignment, assignmentBytes }: MemberDescription): s
   return assignmentText(assignment) || '-'
 }
 
-/** As Kafka's tools write it: `orders:0,1,2 clicks:0`. */
+/** Formats an assignment as Kafka's tools do: `orders:0,1,2 clicks:0`. */
 export function assignmentText(assignment: readonly TopicPartitions[]): string {
   return assignment.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`).join(' ')
 }

@@ -30,8 +30,8 @@ export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const { io, options } = call
   const measure = measurer(call)
   if (isWatching(call)) {
-    const what = call.args.length === 0 ? 'all groups' : call.args.join(', ')
-    return watchCluster(call, what, async cluster => frameLines(await measure(cluster), io.stdout.size.columns))
+    const title = call.args.length === 0 ? 'all groups' : call.args.join(', ')
+    return watchCluster(call, title, async cluster => frameLines(await measure(cluster), io.stdout.size.columns))
   }
   const { groups, missingBrokers } = await withCluster(call, measure)
   for (const notice of partialNotice(missingBrokers)) io.stderr.line(`streambus: ${notice}`)
@@ -82,30 +82,30 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
   let port: Promise<AdminPort> | null = null
   const evaluate = async (
     cluster: ClusterClient,
-    found: readonly GroupLag[]
+    lags: readonly GroupLag[]
   ): Promise<ReadonlyMap<string, LagEvaluation>> => {
     port ??= findAdminPort(call)
     const { address } = await port
-    if (address === null || found.length === 0) return new Map()
+    if (address === null || lags.length === 0) return new Map()
     const { clusterId } = await cluster.metadata([])
-    const groupIds = found.map(({ group }) => group.groupId)
+    const groupIds = lags.map(({ group }) => group.groupId)
     return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_TIMEOUT_MS) }, { groupIds, clusterId })
   }
   return async cluster => {
     const missing = new MissingBrokers()
-    const found = await readLag(call, cluster, missing)
-    const evaluations = await evaluate(cluster, found).catch((error: Error): ReadonlyMap<string, LagEvaluation> => {
+    const lags = await readLag(call, cluster, missing)
+    const evaluations = await evaluate(cluster, lags).catch((error: Error): ReadonlyMap<string, LagEvaluation> => {
       if (options.verbose) io.stderr.line(`continuing without the admin port: ${error.message}`)
       return new Map()
     })
     const groups: EvaluatedGroup[] = []
-    for (const each of found) {
+    for (const each of lags) {
       const { group, totalLag, deletedLag } = each
-      const known = evaluations.get(group.groupId) ?? null
+      const evaluation = evaluations.get(group.groupId) ?? null
       const lagSeconds =
-        totalLag === null ? null : (known?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
-      const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (known?.hiddenOffsets ?? 0))
-      const status = statusOf({ unread, members: group.members.length, state: group.state }, known)
+        totalLag === null ? null : (evaluation?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
+      const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (evaluation?.hiddenOffsets ?? 0))
+      const status = statusOf({ unread, members: group.members.length, state: group.state }, evaluation)
       groups.push({ ...each, unread, summary: { lagSeconds, status } })
     }
     return { groups, missingBrokers: missing.ids }
@@ -116,23 +116,24 @@ function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<M
 async function readLag(
   { io, args, options }: Call<LagOptions>,
   cluster: ClusterClient,
-  missing: MissingBrokers
+  missingBrokers: MissingBrokers
 ): Promise<GroupLag[]> {
-  const named = [...new Set(args)]
-  const listed = named.length > 0 ? [] : await listGroups(cluster, missing)
-  const ids = [...named, ...listed.filter(hasCommittedOffsets).map(each => each.groupId)]
-  if (ids.length < listed.length && !options.json && !options.watch) io.stderr.line(SHARE_GROUPS_HINT)
+  const requestedIds = [...new Set(args)]
+  const listedGroups = requestedIds.length > 0 ? [] : await listGroups(cluster, missingBrokers)
+  const ids = [...requestedIds, ...listedGroups.filter(hasCommittedOffsets).map(each => each.groupId)]
+  if (ids.length < listedGroups.length && !options.json && !options.watch) io.stderr.line(SHARE_GROUPS_HINT)
   const groups: GroupDescription[] = []
-  for (const described of await describeGroups(cluster, ids)) {
-    if (named.length > 0 && isUnknownGroup(described)) await rejectShareGroup(cluster, described.groupId, 'describe')
-    if (described.group !== null) groups.push(described.group)
-    else if (named.length > 0) throw described.error
+  for (const description of await describeGroups(cluster, ids)) {
+    if (requestedIds.length > 0 && isUnknownGroup(description))
+      await rejectShareGroup(cluster, description.groupId, 'describe')
+    if (description.group !== null) groups.push(description.group)
+    else if (requestedIds.length > 0) throw description.error
     // A group that was deleted since it was listed is not an error.
-    else if (!isUnknownGroup(described)) io.stderr.line(`streambus: ${described.error.message}`)
+    else if (!isUnknownGroup(description)) io.stderr.line(`streambus: ${description.error.message}`)
   }
   const rank = ({ totalLag }: GroupLag): number => totalLag ?? Number.MAX_SAFE_INTEGER
-  const found = await lagOfGroups(cluster, groups, missing)
-  return found.sort((a, b) => rank(b) - rank(a) || (a.group.groupId < b.group.groupId ? -1 : 1))
+  const lags = await lagOfGroups(cluster, groups, missingBrokers)
+  return lags.sort((a, b) => rank(b) - rank(a) || (a.group.groupId < b.group.groupId ? -1 : 1))
 }
 
 function toJson(
@@ -163,8 +164,8 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
 const UNREAD = { title: 'UNREAD', value: (row: EvaluatedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
 
 /** A table of group totals and a table of partitions. Names are truncated so that the numbers fit `columns`. */
-function tables(found: readonly EvaluatedGroup[], columns?: number): string[][] {
-  const rows = found.flatMap(({ group, partitions }) =>
+function tables(groups: readonly EvaluatedGroup[], columns?: number): string[][] {
+  const rows = groups.flatMap(({ group, partitions }) =>
     partitions.map(partition => ({ ...partition, group: group.groupId }))
   )
   const totals = renderTable(
@@ -174,7 +175,7 @@ function tables(found: readonly EvaluatedGroup[], columns?: number): string[][] 
       { title: 'MEMBERS', value: row => row.group.members.length, align: 'right' },
       { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', canOmit: true },
       { title: 'TOTAL LAG', value: row => row.totalLag ?? UNKNOWN, align: 'right' },
-      ...(found.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
+      ...(groups.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
       {
         title: 'LARGEST',
         value: row =>
@@ -185,7 +186,7 @@ function tables(found: readonly EvaluatedGroup[], columns?: number): string[][] 
       { title: 'BEHIND', value: ({ summary }) => behindText(summary), align: 'right' },
       { title: 'STATUS', value: row => statusText(row.summary.status) }
     ],
-    found,
+    groups,
     columns
   )
   if (rows.length === 0) return [totals]

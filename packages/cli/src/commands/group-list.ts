@@ -39,26 +39,26 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const { io, options } = call
   const isState = filterOf(options.state, '--state', STATES)
   const isType = filterOf(options.type, '--type', TYPES)
-  let missing = new MissingBrokers()
+  let missingBrokers = new MissingBrokers()
   const readRows = async (cluster: ClusterClient): Promise<Row[]> => {
-    missing = new MissingBrokers()
-    const listed = (await listGroups(cluster, missing)).filter(({ type }) => isType(type))
-    const ids = listed.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
-    const shareIds = listed.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
+    missingBrokers = new MissingBrokers()
+    const listedGroups = (await listGroups(cluster, missingBrokers)).filter(({ type }) => isType(type))
+    const ids = listedGroups.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
+    const shareIds = listedGroups.flatMap(({ groupId, type }) => (type === 'share' ? [groupId] : []))
     // The ACLs may deny a description; the number of members is then unknown.
-    const shares = await describeShareGroups(cluster, shareIds).catch(() => [])
-    const workers = new Map(shares.map(({ groupId, members }) => [groupId, members.length]))
+    const shareGroups = await describeShareGroups(cluster, shareIds).catch(() => [])
+    const workerCounts = new Map(shareGroups.map(({ groupId, members }) => [groupId, members.length]))
     const groups = new Map((await describeGroups(cluster, ids)).map(({ groupId, group }) => [groupId, group]))
-    const rows = listed.map(({ groupId, state, type, protocolType }) => {
+    const rows = listedGroups.map(({ groupId, state, type, protocolType }) => {
       const group = groups.get(groupId)
       // Brokers before Kafka 2.6 do not list states.
-      const known = state || (group?.state ?? '')
+      const groupState = state || (group?.state ?? '')
       return {
         group: groupId,
-        state: known,
+        state: groupState,
         type,
         protocolType,
-        members: group?.members.length ?? workers.get(groupId) ?? null
+        members: group?.members.length ?? workerCounts.get(groupId) ?? null
       }
     })
     return rows.filter(({ state }) => isState(state))
@@ -67,11 +67,11 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
     rows.length === 0 ? [noneText(options)] : printedLines(io.stdout, sink => printTable(sink, rows, COLUMNS))
   if (isWatching(call)) {
     return watchCluster(call, 'groups', cluster =>
-      readRows(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
+      readRows(cluster).then(rows => [...partialNotice(missingBrokers.ids), ...lines(rows)])
     )
   }
   const rows = await withCluster(call, readRows)
-  for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
+  for (const notice of partialNotice(missingBrokers.ids)) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
   else printTable(io.stdout, rows, COLUMNS)
@@ -92,19 +92,19 @@ function noneText({ state, type }: GroupListOptions): string {
   return 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 }
 
-/** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
+/** Builds a case-insensitive filter from a comma-separated or repeated option. Throws UsageError. */
 function filterOf(
-  requested: readonly string[] | undefined,
+  optionValues: readonly string[] | undefined,
   option: string,
-  allowed: readonly string[]
+  allowedValues: readonly string[]
 ): (value: string) => boolean {
-  if (requested === undefined) return () => true
-  const values = requested.flatMap(text => text.split(',')).map(text => text.trim())
-  const names = new Map(allowed.map(name => [name.toLowerCase(), name]))
+  if (optionValues === undefined) return () => true
+  const values = optionValues.flatMap(text => text.split(',')).map(text => text.trim())
+  const names = new Map(allowedValues.map(name => [name.toLowerCase(), name]))
   for (const value of values) {
     if (names.has(value.toLowerCase())) continue
-    throw new UsageError(`${option} is '${value}'; expected one or more of ${allowed.join(', ')}`)
+    throw new UsageError(`${option} is '${value}'; expected one or more of ${allowedValues.join(', ')}`)
   }
-  const chosen = new Set(values.map(value => value.toLowerCase()))
-  return value => chosen.has(value.toLowerCase())
+  const selectedValues = new Set(values.map(value => value.toLowerCase()))
+  return value => selectedValues.has(value.toLowerCase())
 }

@@ -31,7 +31,7 @@ export interface GroupResetOptions extends TargetOptions {
 interface ResetRequest {
   readonly groupId: string
   readonly target: ResetTarget
-  /** Null: the group's committed partitions, or those in the file. */
+  /** The selected topics. Null selects the group's committed partitions, or those in the file. */
   readonly topics: TopicSelection | null
   readonly file: OffsetsFile
 }
@@ -49,13 +49,13 @@ export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise
   const { io, options } = call
   const request = await parseRequest(call)
   const { groupId, target } = request
-  const isDone = options.execute === true
+  const shouldCommit = options.execute === true
   const { plan, failed } = await withCluster(call, async cluster => {
     const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
-    const made = await makePlan(cluster, store, request)
-    if (isNew) made.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
-    const commits = made.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
-    return { plan: made, failed: isDone ? await store.commit(cluster, groupId, commits) : [] }
+    const resetPlan = await makePlan(cluster, store, request)
+    if (isNew) resetPlan.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
+    const commits = resetPlan.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
+    return { plan: resetPlan, failed: shouldCommit ? await store.commit(cluster, groupId, commits) : [] }
   })
   for (const warning of plan.warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   const rows = plan.rows.filter(
@@ -92,12 +92,14 @@ async function parseRequest({ io, args, options }: ResetCall): Promise<ResetRequ
 }
 
 async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: ResetRequest) {
-  const stored = await store.fetch(cluster, groupId)
-  const committed = stored.flatMap(({ offset, ...partition }) => (offset === null ? [] : [{ ...partition, offset }]))
+  const storedOffsets = await store.fetch(cluster, groupId)
+  const committed = storedOffsets.flatMap(({ offset, ...partition }) =>
+    offset === null ? [] : [{ ...partition, offset }]
+  )
   const isFile = target.kind === 'file'
   const partitions =
-    topics === null ? partitionsByTopic(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
-  if (partitions.size === 0) throw nothingToDo(groupId, isFile, file)
+    topics === null ? partitionsByTopic(isFile ? file.offsets : storedOffsets) : await resolveTopics(cluster, topics)
+  if (partitions.size === 0) throw noOffsetsError(groupId, isFile, file)
   const skipsMissing = topics === null && !isFile
   const plan = await planReset(cluster, { target, partitions, committed, fromFile: file.offsets, skipsMissing })
   const warnings = [...plan.warnings]
@@ -105,21 +107,21 @@ async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, t
   return { rows: plan.rows, warnings } satisfies ResetPlan
 }
 
-function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
+function noOffsetsError(groupId: string, isFile: boolean, { otherCount }: OffsetsFile): UsageError {
   if (!isFile) {
     return new UsageError(`--all-topics: group ${groupId} has no committed offsets; specify topics with --topic TOPIC`)
   }
-  const others = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
-  return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
+  const otherGroupsText = otherCount > 0 ? `, only ${otherCount} line(s) for other groups` : ''
+  return new UsageError(`--from-file contains no offsets for group ${groupId}${otherGroupsText}`)
 }
 
 function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): void {
-  const isDone = options.execute === true
+  const isExecuted = options.execute === true
   if (options.json) {
     const partitions = rows.map(({ topic, partition, old, new: newOffset, wanted, start, end }) => {
       return { topic, partition, old, new: newOffset, wanted, start, end }
     })
-    printJson(io.stdout, { group: args[0], executed: isDone, partitions })
+    printJson(io.stdout, { group: args[0], executed: isExecuted, partitions })
     return
   }
   if (options.export) {
@@ -135,7 +137,7 @@ function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): vo
     { title: 'LAG', value: row => row.end - row.new, align: 'right' }
   ])
   const group = printable(args[0] as string)
-  if (isDone) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
+  if (isExecuted) io.stderr.line(`group ${group}: ${rows.length} offset(s) committed`)
   else io.stderr.line('dry run: nothing was changed; add --execute to commit the new offsets')
 }
 

@@ -72,7 +72,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     isShown: options.progress ?? (io.stderr.isTty && !io.stdin.isTTY),
     amount: () => counters
   })
-  const undo = io.onInterrupt(() => {
+  const removeInterruptHandler = io.onInterrupt(() => {
     counters.isInterrupted = true
     for (const { stream } of sources) stream.destroy()
     counters.producer?.beginShutdown()
@@ -81,18 +81,18 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     const producer = await withCluster(
       call,
       async cluster => {
-        const opened = await openProducer(call, cluster, topic)
-        counters.producer = opened
+        const topicProducer = await openProducer(call, cluster, topic)
+        counters.producer = topicProducer
         try {
           for (const source of sources)
-            if (!counters.isInterrupted) await sendSource(call, opened, { source, counters })
+            if (!counters.isInterrupted) await sendSource(call, topicProducer, { source, counters })
         } catch (error) {
           // An invalid line must not discard the records before it.
-          await opened.flush()
+          await topicProducer.flush()
           throw error
         }
-        await opened.flush()
-        return opened
+        await topicProducer.flush()
+        return topicProducer
       },
       () => counters.isInterrupted
     )
@@ -103,7 +103,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     throw withUnacknowledgedCount(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
   } finally {
     progress.stop()
-    undo()
+    removeInterruptHandler()
     for (const { stream } of sources) stream.destroy()
   }
   return counters.isInterrupted ? ExitCode.interrupted : ExitCode.ok
@@ -148,7 +148,7 @@ async function sendSource(
     skipsBlankLines: options.schema === true,
     notice: text => io.stderr.line(`streambus: ${source.name}: ${text}`)
   }
-  const before = counters.records
+  const initialCount = counters.records
   const encode = options.schema || options.keySchema ? await encodersOf(call) : null
   const take: RecordHandler = (rawKey, rawValue, extras) => {
     const key = rawKey === null ? null : (encode?.key?.(rawKey) ?? rawKey)
@@ -169,8 +169,8 @@ async function sendSource(
     // An interrupt destroys the input stream during the read, which is not a failure.
     if (counters.isInterrupted) return
     if (!isInputError(error)) throw error
-    const sent = counters.records - before
-    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sent)} records before it were sent`)
+    const sentCount = counters.records - initialCount
+    throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sentCount)} records before it were sent`)
   }
 }
 
@@ -261,14 +261,14 @@ function report(
   } else io.stderr.line(`sent to ${topic}: ${summary}`)
 }
 
-/** Some of the unacknowledged records may have been stored anyway. */
+/** Adds the number of unacknowledged records to the error. The broker may have stored some of them anyway. */
 function withUnacknowledgedCount(
   error: unknown,
   counts: { readonly read: number; readonly confirmed: number; readonly isInterrupted: boolean }
 ): unknown {
-  const unconfirmed = counts.read - counts.confirmed
-  const what = `${formatCount(unconfirmed)} of ${formatCount(counts.read)} records were not acknowledged`
-  if (counts.isInterrupted) return new InterruptedError(`interrupted: ${what}`, { cause: error })
-  if (error instanceof Error && unconfirmed > 0) error.message += `; ${what}`
+  const unackedCount = counts.read - counts.confirmed
+  const summary = `${formatCount(unackedCount)} of ${formatCount(counts.read)} records were not acknowledged`
+  if (counts.isInterrupted) return new InterruptedError(`interrupted: ${summary}`, { cause: error })
+  if (error instanceof Error && unackedCount > 0) error.message += `; ${summary}`
   return error
 }

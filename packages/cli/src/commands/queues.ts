@@ -69,8 +69,8 @@ async function showQueues<Each extends Queue>(
   const readQueues = async (cluster: ClusterClient) => {
     source ??= await sourceOf(call, cluster)
     const { queues, missingBrokers } = await read(source.reader)
-    const none = queues.length === 0 && missingBrokers.length === 0 && options.json !== true ? [NO_QUEUES] : []
-    return { queues, missingBrokers, notices: [...source.notices, ...partialNotice(missingBrokers), ...none] }
+    const emptyNotice = queues.length === 0 && missingBrokers.length === 0 && options.json !== true ? [NO_QUEUES] : []
+    return { queues, missingBrokers, notices: [...source.notices, ...partialNotice(missingBrokers), ...emptyNotice] }
   }
   if (isWatching(call)) {
     return watchCluster(call, call.args.join(', ') || 'queues', async cluster => {
@@ -91,9 +91,9 @@ async function showQueues<Each extends Queue>(
 
 /** The admin API if it is usable, otherwise the Kafka protocol. */
 async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Source> {
-  const fallback = (why: string): Source => ({
+  const fallback = (reason: string): Source => ({
     reader: kafkaQueues(cluster),
-    notices: [`job states, ages and retries are unknown: ${why}`]
+    notices: [`job states, ages and retries are unknown: ${reason}`]
   })
   const { address, missing } = await findAdminPort(call)
   if (address === null) return fallback(`the admin port ${missing}`)
@@ -106,24 +106,24 @@ async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Sourc
 
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 
-function count<Row>(title: string, read: (row: Row) => number | null | undefined): Column<Row> {
+function countColumn<Row>(title: string, read: (row: Row) => number | null | undefined): Column<Row> {
   return { title, value: row => read(row) ?? UNKNOWN, align: 'right' }
 }
 
 const STATS_COLUMNS: readonly Column<QueueStats>[] = [
-  count('BACKLOG', row => row.backlog),
+  countColumn('BACKLOG', row => row.backlog),
   { title: 'OLDEST', value: ageText, align: 'right' },
-  count('READY', row => row.jobs?.ready),
-  count('IN FLIGHT', row => row.jobs?.inFlight),
-  { ...count<QueueStats>('DELAYED', row => row.jobs?.delayed), canOmit: true },
-  { ...count<QueueStats>('RETRIES', row => row.totals?.retried), canOmit: true },
-  { ...count<QueueStats>('DEAD', row => row.totals?.deadLettered), canOmit: true }
+  countColumn('READY', row => row.jobs?.ready),
+  countColumn('IN FLIGHT', row => row.jobs?.inFlight),
+  { ...countColumn<QueueStats>('DELAYED', row => row.jobs?.delayed), canOmit: true },
+  { ...countColumn<QueueStats>('RETRIES', row => row.totals?.retried), canOmit: true },
+  { ...countColumn<QueueStats>('DEAD', row => row.totals?.deadLettered), canOmit: true }
 ]
 
 function printQueues(sink: Sink, queues: readonly Queue[]): void {
   const columns: readonly Column<Queue>[] = [
     { title: 'GROUP', value: row => row.group, canTruncate: true },
-    count('WORKERS', row => row.workers),
+    countColumn('WORKERS', row => row.workers),
     ...STATS_COLUMNS,
     { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true, canOmit: true }
   ]
@@ -136,8 +136,8 @@ function printQueue(sink: Sink, queue: QueueDetails): void {
   printFacts(sink, facts(queue))
   const columns: readonly Column<QueuePartition>[] = [
     { title: 'TOPIC', value: row => row.topic, canTruncate: true },
-    count('PARTITION', row => row.partition),
-    count('START', row => row.startOffset),
+    countColumn('PARTITION', row => row.partition),
+    countColumn('START', row => row.startOffset),
     ...STATS_COLUMNS
   ]
   if (partitions.length > 0) {
@@ -157,8 +157,8 @@ function printQueue(sink: Sink, queue: QueueDetails): void {
 function facts(queue: QueueDetails): (readonly [string, string | number])[] {
   const { workers, backlog, knownBacklog, jobs, totals, settings, retentionHeadroomSeconds: headroom } = queue
   const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_TOPIC)?.value
-  const own = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []
-  const all: (readonly [string, string | number | null])[] = [
+  const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []
+  const rows: (readonly [string, string | number | null])[] = [
     ['workers', workers],
     ['backlog', backlog ?? `unknown (at least ${knownBacklog})`],
     ['runnable', jobs && `${jobs.ready} ready, ${jobs.inFlight} in flight`],
@@ -169,9 +169,9 @@ function facts(queue: QueueDetails): (readonly [string, string | number])[] {
     ['dead letters', totals && `${totals.deadLettered} written, ${jobs?.deadLetterPending ?? UNKNOWN} pending`],
     ['lost', totals && `${totals.discarded} discarded, ${totals.deleted} deleted unfinished`],
     ['dead-letter topic', deadLetterTopic === '' ? 'none: failed jobs are discarded' : (deadLetterTopic ?? null)],
-    ...own.map(({ name, value }) => ['setting', `${name}=${value}`] as const)
+    ...overrides.map(({ name, value }) => ['setting', `${name}=${value}`] as const)
   ]
-  return all.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))
+  return rows.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))
 }
 
 function ageText({ oldestAgeSeconds: seconds }: QueueStats): string {

@@ -18,14 +18,14 @@ export async function quorumDescribe(call: Call): Promise<number> {
     return ExitCode.ok
   }
   const { leaderId, epoch, highWatermark, voters, observers } = quorum
-  const needed = Math.floor(voters.length / 2) + 1
+  const majority = Math.floor(voters.length / 2) + 1
   printFacts(io.stdout, [
     ['leader', leaderId < 0 ? 'none: metadata changes are unavailable' : `broker ${leaderId}, epoch ${epoch}`],
-    ['voters', `${voters.length}, of which ${needed} must be live`],
+    ['voters', `${voters.length}, of which ${majority} must be live`],
     ['high watermark', highWatermark]
   ])
   const nowMs = io.clock.wallMs()
-  const ago = (atMs: number): string => (atMs < 0 ? '-' : `${formatDuration(Math.max(0, nowMs - atMs))} ago`)
+  const timeAgo = (atMs: number): string => (atMs < 0 ? '-' : `${formatDuration(Math.max(0, nowMs - atMs))} ago`)
   const roleOf = (id: number): string =>
     id === leaderId ? 'leader' : voters.some(each => each.id === id) ? 'voter' : 'observer'
   printTable(
@@ -35,8 +35,8 @@ export async function quorumDescribe(call: Call): Promise<number> {
       { title: 'BROKER', value: row => row.id, align: 'right' },
       { title: 'ROLE', value: row => roleOf(row.id) },
       { title: 'LAG', value: row => row.behind ?? '?', align: 'right' },
-      { title: 'LAST FETCH', value: row => ago(row.heardMs), align: 'right' },
-      { title: 'LAST CAUGHT UP', value: row => ago(row.caughtUpMs), align: 'right' },
+      { title: 'LAST FETCH', value: row => timeAgo(row.heardMs), align: 'right' },
+      { title: 'LAST CAUGHT UP', value: row => timeAgo(row.caughtUpMs), align: 'right' },
       { title: 'DIRECTORY', value: row => row.directoryId, canTruncate: true, canOmit: true }
     ]
   )

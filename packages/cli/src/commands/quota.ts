@@ -78,15 +78,15 @@ export async function quotaRemove(call: Call<EntityOptions>): Promise<number> {
   const entity = entityOf(options)
   return withController(call, async cluster => {
     const quotas = await describeQuotas(viaAnyBroker(cluster))
-    const found = quotas.find(each => entityKey(each.entity) === entityKey(entity))
-    if (found === undefined) {
+    const quota = quotas.find(each => entityKey(each.entity) === entityKey(entity))
+    if (quota === undefined) {
       io.stderr.line(`${entityText(entity)} has no quota`)
       return ExitCode.failure
     }
-    const ops = found.values.map(({ key, value }) => ({ key, value, remove: true }))
+    const ops = quota.values.map(({ key, value }) => ({ key, value, remove: true }))
     const entries = await alterQuotas(viaController(cluster), [{ entity, ops }], false)
     for (const entry of entries) check(`quota of ${entityText(entity)}`, entry)
-    return printResult(call, found, `quota of ${entityText(entity)} removed`)
+    return printResult(call, quota, `quota of ${entityText(entity)} removed`)
   })
 }
 

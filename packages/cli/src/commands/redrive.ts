@@ -56,11 +56,11 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
 }
 
 function requestOf({ io, args: [topic = ''], options }: Call<RedriveOptions>): DeadLetterRedrive {
-  const at = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
+  const timeBound = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
     text === undefined ? null : { kind: 'time', timeMs: Math.floor(parseTime(text, option, io.clock.wallMs())) }
   const { start, until } = offsetRange(options) ?? {
-    start: at(options.since, '--since'),
-    until: at(options.until, '--until')
+    start: timeBound(options.since, '--since'),
+    until: timeBound(options.until, '--until')
   }
   return {
     query: {
@@ -102,7 +102,7 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
   const host = { monotonicMs: () => clock.monotonicMs(), pause: () => Promise.resolve() }
   let report: DeadLetterReport = { letters: [], done: 0, total: 0, ends: [], isAll: false }
   let isInterrupted = false
-  const release = call.io.onInterrupt(() => {
+  const removeInterruptHandler = call.io.onInterrupt(() => {
     isInterrupted = true
   })
   try {
@@ -114,7 +114,7 @@ async function lastReport(call: Call, cluster: ClusterClient, request: DeadLette
     throw error
   } finally {
     progress.stop()
-    release()
+    removeInterruptHandler()
   }
 }
 

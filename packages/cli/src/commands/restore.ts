@@ -1,4 +1,4 @@
-// `streambus restore`: copies a backup, or a cut in an object store, into empty log directories and checks the copy.
+// `streambus restore`: restores a backup directory or an object store into empty log directories, and verifies them.
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -48,16 +48,16 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
       const cuts = (await bucket.requireCuts(store)).map(cut => ({ name: bucket.cutName(cut), atMs: cut.atMs }))
       return printCuts(call, cuts)
     }
-    const saved = await bucket.savedCut({
+    const backup = await bucket.savedCut({
       store,
       clock,
       at,
       parseTime: text => parseTime(text, '--at', clock.wallMs())
     })
-    // The latest cut, and the last one before a time, can change between the restores of two machines.
+    // The latest restore point, or the last before a given time, can change between the restores of two machines.
     if (nodeId !== undefined && !bucket.isCutName(at ?? ''))
-      throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${saved.cut?.name}`)
-    return restoreOrVerifyCluster(call, saved)
+      throw new UsageError(`--node-id requires a cut's name, the same on every machine: use --at ${backup.cut?.name}`)
+    return restoreOrVerifyCluster(call, backup)
   })
 }
 
@@ -71,21 +71,21 @@ async function restoreFromDirectory(call: Call<RestoreOptions>, location: string
   if (!('logDirs' in manifest)) return restoreOrVerifyCluster(call, savedDirectory(nodeDisk, source, manifest))
   if (options.verify === true) return verifyBroker(call, source, manifest)
   const host = { ...taskHost(call), metadata: copiedMetadata, detach: detachCopy }
-  const restored = await restoreBroker(source, manifest, { ...options, ...host })
-  printBrokerRestore(call, source, manifest, restored)
-  return exitCodeFor(restored.damage)
+  const result = await restoreBroker(source, manifest, { ...options, ...host })
+  printBrokerRestore(call, source, manifest, result)
+  return exitCodeFor(result.damage)
 }
 
-async function restoreOrVerifyCluster(call: Call<RestoreOptions>, saved: SavedCluster): Promise<number> {
+async function restoreOrVerifyCluster(call: Call<RestoreOptions>, backup: SavedCluster): Promise<number> {
   const host = { ...taskHost(call), planner: restorePlanner }
   if (call.options.verify === true) {
-    const { plan, damage } = await verifyCluster(saved, host)
-    printClusterCheck(call, saved, plan, damage)
+    const { plan, damage } = await verifyCluster(backup, host)
+    printClusterCheck(call, backup, plan, damage)
     return exitCodeFor(damage)
   }
-  const restored = await restoreCluster(saved, call.options, host)
-  printClusterRestore(call, restored)
-  return exitCodeFor([...restored.skipped, ...restored.damage])
+  const result = await restoreCluster(backup, call.options, host)
+  printClusterRestore(call, result)
+  return exitCodeFor([...result.skipped, ...result.damage])
 }
 
 async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest: BrokerManifest): Promise<number> {

@@ -10,9 +10,9 @@ export async function schemaTypes(call: Call<AdminOption & { readonly key?: bool
   const { io, args, options } = call
   const topic = args[0] as string
   const registry = await SchemaRegistry.of(call)
-  const found = await registry.version(`${topic}-${options.key ? 'key' : 'value'}`, 'latest')
-  const { subject, version, schemaType = 'AVRO', schema } = found
-  const references = await registry.referenced(found)
+  const latestVersion = await registry.version(`${topic}-${options.key ? 'key' : 'value'}`, 'latest')
+  const { subject, version, schemaType = 'AVRO', schema } = latestVersion
+  const references = await registry.referenced(latestVersion)
   const types = typeScriptOf({ schemaType, schema, references }, `${topic}${options.key ? ' key' : ''}`)
   if (types === null) {
     throw new Error(

@@ -24,14 +24,14 @@ export async function schemaList(call: Call<AdminOption>): Promise<number> {
   ])
 }
 
-/** The text of a schema, as a file that `schema register` takes. */
+/** Prints a schema in the form that `schema register` accepts as a file. */
 export async function schemaShow(call: Call<AdminOption & { readonly number?: number }>): Promise<number> {
   const { io, args, options } = call
   const registry = await SchemaRegistry.of(call)
-  const found = await registry.version(args[0] as string, options.number ?? 'latest')
-  if (options.json) printJson(io.stdout, { ...found, schemaType: found.schemaType ?? 'AVRO' })
-  else if (found.schemaType === 'PROTOBUF') io.stdout.write(found.schema)
-  else printJson(io.stdout, JSON.parse(found.schema))
+  const registeredSchema = await registry.version(args[0] as string, options.number ?? 'latest')
+  if (options.json) printJson(io.stdout, { ...registeredSchema, schemaType: registeredSchema.schemaType ?? 'AVRO' })
+  else if (registeredSchema.schemaType === 'PROTOBUF') io.stdout.write(registeredSchema.schema)
+  else printJson(io.stdout, JSON.parse(registeredSchema.schema))
   return ExitCode.ok
 }
 
@@ -59,8 +59,8 @@ export async function schemaRegister(call: Call<RegisterOptions>): Promise<numbe
   const body = { schemaType, schema, references }
   const name = encodeURIComponent(subject)
   if (options.dryRun) {
-    const checked = `/compatibility/subjects/${name}/versions?verbose=true`
-    const response = await registry.request<{ is_compatible: boolean; messages?: readonly string[] }>(checked, body)
+    const checkPath = `/compatibility/subjects/${name}/versions?verbose=true`
+    const response = await registry.request<{ is_compatible: boolean; messages?: readonly string[] }>(checkPath, body)
     const { is_compatible: isCompatible, messages = [] } = response
     if (options.json) printJson(io.stdout, { subject, isCompatible, messages })
     else {
@@ -90,8 +90,8 @@ async function referenceOf(text: string, registry: SchemaRegistry): Promise<Sche
     throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
   }
   // Pin the version, so that later registrations do not change this schema.
-  const found = await registry.version(subject, version === undefined ? 'latest' : Number(version))
-  return { name, subject, version: found.version }
+  const referencedSchema = await registry.version(subject, version === undefined ? 'latest' : Number(version))
+  return { name, subject, version: referencedSchema.version }
 }
 
 interface CompatibilityOptions extends AdminOption {
@@ -99,7 +99,7 @@ interface CompatibilityOptions extends AdminOption {
   readonly reset?: boolean
 }
 
-/** Prints the level that is in effect afterwards. */
+/** Optionally changes the compatibility level, then prints the level in effect. */
 export async function schemaCompatibility(call: Call<CompatibilityOptions>): Promise<number> {
   const { args, options } = call
   const [subject = null] = args

@@ -19,12 +19,12 @@ export interface SecureInitOptions {
 }
 
 export async function secureInit({ io, options }: Call<SecureInitOptions>): Promise<number> {
-  const { dir: directory, host: named = [], renew: isRenewal = false } = options
-  const allHosts = [...new Set([...named, ...hostsOf({ listeners: [], advertised: [] })])]
+  const { dir: directory, host: requestedHosts = [], renew: isRenewal = false } = options
+  const allHosts = [...new Set([...requestedHosts, ...hostsOf({ listeners: [], advertised: [] })])]
   const made = await makeFiles({ directory, hosts: allHosts, nowMs: io.clock.wallMs(), isRenewal })
   const files = filesIn(directory)
   const hosts = certificateHosts(files.broker)
-  for (const host of hostsWithoutCertificate(files.broker, named)) {
+  for (const host of hostsWithoutCertificate(files.broker, requestedHosts)) {
     io.stderr.line(`${files.broker} does not cover ${host}: issue a new certificate with --renew`)
   }
   const settings = {
@@ -44,7 +44,7 @@ export async function secureInit({ io, options }: Call<SecureInitOptions>): Prom
   for (const [name, value] of Object.entries(settings)) io.stdout.line(`${name}=${value}`)
   io.stderr.line(`
 To connect:`)
-  const reachable = { bootstrap: `${hosts[0] ?? 'localhost'}:9092`, consoleUrl: settings['admin.listener'] }
-  for (const line of clientHints(files, reachable)) io.stderr.line(`  ${line}`)
+  const endpoints = { bootstrap: `${hosts[0] ?? 'localhost'}:9092`, consoleUrl: settings['admin.listener'] }
+  for (const line of clientHints(files, endpoints)) io.stderr.line(`  ${line}`)
   return ExitCode.ok
 }

@@ -26,11 +26,14 @@ export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
   if (options.withParent === true) stopWithParent()
   try {
-    const plain = givenSettings(options)
+    const baseOptions = givenSettings(options)
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
-    const hook = file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, plain, call)
+    const hook =
+      file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, baseOptions, call)
     const runOptions =
-      options.secure === true ? await (await import('../secure/secured-start.ts')).securedStart(plain, io) : plain
+      options.secure === true
+        ? await (await import('../secure/secured-start.ts')).securedStart(baseOptions, io)
+        : baseOptions
     if (options.brokers !== undefined)
       return await startLocalCluster(options.brokers, { ...runOptions, applyFile: file }, io)
     const { runBroker } = await import('@streambus/broker')
@@ -70,11 +73,13 @@ async function startLocalCluster(count: number, runOptions: SharedOptions, io: I
     io.stderr.line(problem)
     return ExitCode.failure
   }
-  // A user who ran a single broker before would look for its topics.
-  const own = config.values['log.dirs'].find(directory => existsSync(path.join(directory, 'meta.properties')))
-  if (own !== undefined) {
+  // Warn if a single broker has used this directory, because the user would expect its topics in the cluster.
+  const singleBrokerDir = config.values['log.dirs'].find(directory =>
+    existsSync(path.join(directory, 'meta.properties'))
+  )
+  if (singleBrokerDir !== undefined) {
     const remedy = 'to grow that broker into a cluster, start the other brokers with --join'
-    io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${remedy}`)
+    io.stderr.line(`the topics of the single broker in ${singleBrokerDir} are not in this cluster: ${remedy}`)
   }
   const flags = { ...runOptions.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
   return runBrokers(plans, { ...runOptions, flags }, io)

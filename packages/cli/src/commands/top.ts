@@ -27,10 +27,10 @@ export async function top(call: Call<TopOptions>): Promise<number> {
   let sample = await sampleCluster(target)
   const read = async (): Promise<Reading> => {
     const after = await takeNewerScrape(before, target)
-    const next = await sampleCluster(target)
-    const reading = readingOf({ before, after }, { before: sample, after: next })
+    const nextSample = await sampleCluster(target)
+    const reading = readingOf({ before, after }, { before: sample, after: nextSample })
     before = after
-    sample = next
+    sample = nextSample
     return reading
   }
   await new Promise<void>(resolve => void io.clock.after(Math.min(FIRST_INTERVAL_MS, options.interval), resolve))

@@ -17,9 +17,9 @@ type Description = Awaited<ReturnType<typeof describe>>
 export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
   const { io, args, options } = call
   const descriptions = await withCluster(call, async cluster => {
-    const found: Description[] = []
-    for (const name of args) found.push(await describe(call, cluster, name))
-    return found
+    const results: Description[] = []
+    for (const name of args) results.push(await describe(call, cluster, name))
+    return results
   })
   if (options.json) printJson(io.stdout, descriptions)
   else for (const description of descriptions) print(io.stdout, description)
@@ -28,9 +28,11 @@ export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
 
 async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: string) {
   const topic = await cluster.topic(name)
-  const led = topic.partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partitionIndex }) => partitionIndex)
-  const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
-  const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
+  const onlinePartitions = topic.partitions
+    .filter(({ leaderId }) => leaderId >= 0)
+    .map(({ partitionIndex }) => partitionIndex)
+  const startOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: EARLIEST })
+  const endOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: LATEST })
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
   const bounds = retentionBoundsOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
@@ -50,15 +52,15 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
         replicas: partition.replicaNodes,
         inSync: partition.isrNodes,
         offline: partition.offlineReplicas,
-        firstOffset: first.get(partition.partitionIndex) ?? null,
-        nextOffset: next.get(partition.partitionIndex) ?? null,
+        firstOffset: startOffsets.get(partition.partitionIndex) ?? null,
+        nextOffset: endOffsets.get(partition.partitionIndex) ?? null,
         ...(remoteLogs && { remote: remoteLogs.get(partition.partitionIndex) ?? null })
       }))
       .sort((a, b) => a.partition - b.partition)
   }
 }
 
-/** Empty, with a notice, if the admin port is unavailable. */
+/** Reads a topic's remote logs. Prints a notice and returns an empty map if the admin port is unavailable. */
 function remoteLogsOf(
   call: Call<AdminOption>,
   cluster: ClusterClient,

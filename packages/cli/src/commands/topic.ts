@@ -57,12 +57,12 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
     options.ifNotExists === true && code === Errors.TOPIC_ALREADY_EXISTS.code
   const { topics, retentions } = await withController(call, async cluster => {
     const results = await createTopics(viaController(cluster), newTopics, validateOnly, timeoutMs)
-    const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
-    const found = new Map<string, EffectiveRetention>()
-    for (const { name } of created) {
+    const createdTopics = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
+    const retentionByTopic = new Map<string, EffectiveRetention>()
+    for (const { name } of createdTopics) {
       // The topic exists even if its retention cannot be read.
-      const each = await readEffectiveRetention(cluster, name).catch(() => null)
-      if (each !== null) found.set(name, each)
+      const retention = await readEffectiveRetention(cluster, name).catch(() => null)
+      if (retention !== null) retentionByTopic.set(name, retention)
     }
     // Without DESCRIBE_CONFIGS the response has −1 for both counts.
     const outcomes = results.map(topic =>
@@ -70,17 +70,17 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
         ? topic
         : { ...topic, numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
     )
-    return { topics: outcomes, retentions: found }
+    return { topics: outcomes, retentions: retentionByTopic }
   })
-  const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
-  printCreated(call, done, { retentions, settings: configs.map(settingText) })
+  const successes = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
+  printCreated(call, successes, { retentions, settings: configs.map(settingText) })
   for (const topic of topics) if (!isTolerated(topic.errorCode)) check(`topic ${topic.name}`, topic)
   return ExitCode.ok
 }
 
 function printCreated(
   { io, options }: Call<TopicCreateOptions>,
-  done: CreateTopicsResponse['topics'],
+  topics: CreateTopicsResponse['topics'],
   {
     retentions,
     settings
@@ -89,7 +89,7 @@ function printCreated(
   if (options.json) {
     printJson(
       io.stdout,
-      done.map(topic => ({
+      topics.map(topic => ({
         name: topic.name,
         id: topic.topicId,
         partitions: topic.numPartitions,
@@ -99,7 +99,7 @@ function printCreated(
       }))
     )
   } else {
-    for (const { name, errorCode, numPartitions } of done) {
+    for (const { name, errorCode, numPartitions } of topics) {
       const verb = options.dryRun ? 'can be created' : 'created'
       const count = numPartitions < 0 ? '' : `, ${numPartitions} partition(s)`
       io.stdout.line(`topic ${name} ${errorCode === 0 ? verb + count : 'already exists'}`)
@@ -130,32 +130,32 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   if (changes.length === 0 && partitions === undefined) {
     throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
   }
-  const done: string[] = []
-  const keeps = await withController(call, async cluster => {
+  const appliedChanges: string[] = []
+  const retention = await withController(call, async cluster => {
     if (changes.length > 0) {
       await alterConfigs(cluster, { type: ConfigResourceType.topic, name, changes }, validateOnly)
-      done.push(`${changes.length} setting(s)`)
+      appliedChanges.push(`${changes.length} setting(s)`)
     }
     if (partitions !== undefined) {
       const expansion = { name, count: partitions }
       const results = await createPartitions(viaController(cluster), [expansion], validateOnly, options.timeout)
       for (const result of results) check(`topic ${name}`, result)
-      done.push(`${partitions} partitions`)
+      appliedChanges.push(`${partitions} partitions`)
     }
     return validateOnly ? null : readEffectiveRetention(cluster, name).catch(() => null)
   })
   if (options.json) {
-    printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.bounds ?? null })
+    printJson(io.stdout, { name, changed: appliedChanges, dryRun: validateOnly, keptAtMost: retention?.bounds ?? null })
     return ExitCode.ok
   }
-  const deleted = (options.deleteConfig ?? []).map(setting => `${setting} reset to default`)
-  const what = [
+  const resetTexts = (options.deleteConfig ?? []).map(setting => `${setting} reset to default`)
+  const changeTexts = [
     ...settings.map(settingText),
-    ...deleted,
+    ...resetTexts,
     ...(partitions === undefined ? [] : [`${partitions} partitions`])
   ]
-  io.stdout.line(`topic ${name}: ${validateOnly ? 'valid (dry run)' : 'changed'}: ${what.join(', ')}`)
-  if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
+  io.stdout.line(`topic ${name}: ${validateOnly ? 'valid (dry run)' : 'changed'}: ${changeTexts.join(', ')}`)
+  if (retention?.text) printIndented(io.stdout, `keeps ${retention.text}`)
   return ExitCode.ok
 }
 
@@ -165,8 +165,8 @@ export async function topicDelete(call: Call<{ readonly ifExists?: boolean }>): 
   const responses = await withController(call, cluster => deleteTopics(viaController(cluster), args, options.timeout))
   const isTolerated = (code: number): boolean =>
     options.ifExists === true && code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code
-  const done = responses.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
-  const results = done.map(({ name, errorCode }) => ({ name, deleted: errorCode === 0 }))
+  const successes = responses.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
+  const results = successes.map(({ name, errorCode }) => ({ name, deleted: errorCode === 0 }))
   if (options.json) printJson(io.stdout, results)
   else
     for (const { name, deleted } of results) io.stdout.line(`topic ${name} ${deleted ? 'deleted' : 'does not exist'}`)

@@ -44,8 +44,8 @@ export async function txnList(call: Call<TxnListOptions>): Promise<number> {
   const states = statesOf(options)
   const readRows = async (cluster: ClusterClient): Promise<{ rows: Row[]; notices: string[] }> => {
     const { transactions, offline } = await listTransactions(cluster, { states })
-    const listed = transactions.filter(each => options.open !== true || isOpen(each))
-    return { rows: await withAges(cluster, listed, io.clock.wallMs()), notices: offlineNotice(offline) }
+    const matches = transactions.filter(each => options.open !== true || isOpen(each))
+    return { rows: await withAges(cluster, matches, io.clock.wallMs()), notices: offlineNotice(offline) }
   }
   if (isWatching(call)) {
     return watchCluster(call, 'transactions', async cluster => {
@@ -63,11 +63,15 @@ export async function txnList(call: Call<TxnListOptions>): Promise<number> {
 }
 
 /** Describes only open transactions, because only they have an age. */
-async function withAges(cluster: ClusterClient, listed: readonly ListedTransaction[], nowMs: number): Promise<Row[]> {
-  const open = listed.filter(isOpen).map(({ transactionalId }) => transactionalId)
-  const described = new Map((await describeTransactions(cluster, open)).map(each => [each.transactionalId, each]))
-  return listed.map(each => {
-    const { startedMs = null, topics = [] } = described.get(each.transactionalId) ?? {}
+async function withAges(
+  cluster: ClusterClient,
+  transactions: readonly ListedTransaction[],
+  nowMs: number
+): Promise<Row[]> {
+  const openIds = transactions.filter(isOpen).map(({ transactionalId }) => transactionalId)
+  const descriptions = new Map((await describeTransactions(cluster, openIds)).map(each => [each.transactionalId, each]))
+  return transactions.map(each => {
+    const { startedMs = null, topics = [] } = descriptions.get(each.transactionalId) ?? {}
     const partitions = topics.reduce((count, topic) => count + topic.partitions.length, 0)
     return { ...each, openMs: startedMs === null ? null : Math.max(0, nowMs - startedMs), partitions }
   })
@@ -88,7 +92,7 @@ function noneText({ state, open }: TxnListOptions): string {
   return 'no transactional ids; one is created when a producer with a transactional.id starts'
 }
 
-/** Case-insensitive; values may be comma-separated or repeated. Throws UsageError. */
+/** Parses --state, whose values are case-insensitive and may be comma-separated or repeated. Throws UsageError. */
 function statesOf({ state = [] }: TxnListOptions): string[] {
   const names = new Map(TRANSACTION_STATES.map(name => [name.toLowerCase(), name]))
   return state
@@ -104,25 +108,25 @@ function statesOf({ state = [] }: TxnListOptions): string[] {
 export async function txnDescribe(call: Call): Promise<number> {
   const { io, args, options } = call
   const ids = [...new Set(args)]
-  const described = await withCluster(call, cluster => describeTransactions(cluster, ids))
-  const found = ids.map(id => {
-    const transaction = described.find(({ transactionalId }) => transactionalId === id)
+  const descriptions = await withCluster(call, cluster => describeTransactions(cluster, ids))
+  const transactions = ids.map(id => {
+    const transaction = descriptions.find(({ transactionalId }) => transactionalId === id)
     if (transaction === undefined) throw unknownTransaction(id)
     return transaction
   })
-  if (options.json) printJson(io.stdout, found)
-  else for (const each of found) print(io.stdout, each, io.clock.wallMs())
+  if (options.json) printJson(io.stdout, transactions)
+  else for (const each of transactions) print(io.stdout, each, io.clock.wallMs())
   return ExitCode.ok
 }
 
 function print(sink: Sink, transaction: TransactionDescription, nowMs: number): void {
   const { transactionalId, state, producerId, producerEpoch, coordinator, timeoutMs, startedMs, topics } = transaction
-  const began = startedMs === null ? 'never' : formatTimestamp(startedMs)
+  const startTime = startedMs === null ? 'never' : formatTimestamp(startedMs)
   const age = startedMs !== null && isOpen(transaction) ? `, ${formatDuration(Math.max(0, nowMs - startedMs))} ago` : ''
   sink.line(bold(sink, `Transactional id ${transactionalId}`))
   printFacts(sink, [
     ['state', state],
-    ['last transaction', `${began}${age}`],
+    ['last transaction', `${startTime}${age}`],
     ['timeout', formatDuration(timeoutMs)],
     ['partitions', topics.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`).join(' ') || 'none'],
     ['producer', `${producerId}, epoch ${producerEpoch}`],
@@ -144,13 +148,13 @@ export async function txnFindHanging(call: Call<HangingOptions>): Promise<number
   return ExitCode.ok
 }
 
-/** Names the offline partitions on stderr. Throws UsageError, BrokerError. */
+/** Finds hanging transactions, and lists offline partitions on stderr. Throws UsageError or BrokerError. */
 async function hangingOf({ io, options }: Call<HangingOptions>, cluster: ClusterClient): Promise<HangingSearchResult> {
   const { topic } = options
-  const searched = topic === undefined ? everyPartition(cluster) : resolveTopics(cluster, parseTopics(topic))
-  const found = await findHanging(cluster, await searched)
-  for (const notice of offlineNotice(found.offline)) io.stderr.line(`streambus: ${notice}`)
-  return found
+  const partitions = topic === undefined ? everyPartition(cluster) : resolveTopics(cluster, parseTopics(topic))
+  const result = await findHanging(cluster, await partitions)
+  for (const notice of offlineNotice(result.offline)) io.stderr.line(`streambus: ${notice}`)
+  return result
 }
 
 const HANGING_COLUMNS: readonly Column<OpenTransaction>[] = [
@@ -179,16 +183,16 @@ export async function txnAbort(call: Call<TxnAbortOptions>): Promise<number> {
 async function abortNamed(call: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
   const { io, args, options } = call
   const ids = [...new Set(args)]
-  const described = await describeTransactions(cluster, ids)
-  const open = ids.map(id => requireOngoing(id, described))
+  const descriptions = await describeTransactions(cluster, ids)
+  const openTransactions = ids.map(id => requireOngoing(id, descriptions))
   const question = `abort the transaction of ${printable(ids.join(', '))} and fence its producer? This cannot be undone`
   if (!(await confirmChange(call, question, 'aborted'))) return ExitCode.failure
-  for (const transaction of open) {
+  for (const transaction of openTransactions) {
     await fenceProducer(cluster, transaction)
     if (!options.json) io.stdout.line(`transaction of ${printable(transaction.transactionalId)} aborted`)
   }
-  const aborted = ids.map(transactionalId => ({ transactionalId, aborted: true }))
-  if (options.json) printJson(io.stdout, aborted)
+  const results = ids.map(transactionalId => ({ transactionalId, aborted: true }))
+  if (options.json) printJson(io.stdout, results)
   return ExitCode.ok
 }
 
@@ -197,8 +201,8 @@ async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClie
   const { hanging, offline } = await hangingOf(call, cluster)
   if (hanging.length > 0 && !options.yes) {
     printTable(io.stderr, hanging, HANGING_COLUMNS)
-    const what = hanging.length === 1 ? 'this transaction' : `these ${hanging.length} transactions`
-    if (!(await confirmChange(call, `abort ${what}? This cannot be undone`, 'aborted'))) return ExitCode.failure
+    const subject = hanging.length === 1 ? 'this transaction' : `these ${hanging.length} transactions`
+    if (!(await confirmChange(call, `abort ${subject}? This cannot be undone`, 'aborted'))) return ExitCode.failure
   }
   for (const transaction of hanging) {
     await abortHanging(cluster, transaction)
@@ -206,8 +210,8 @@ async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClie
     if (!options.json)
       io.stdout.line(`transaction at offset ${startOffset} of ${printable(topic)}:${partition} aborted`)
   }
-  const aborted = hanging.map(each => ({ ...each, aborted: true }))
-  if (options.json) printJson(io.stdout, aborted)
+  const results = hanging.map(each => ({ ...each, aborted: true }))
+  if (options.json) printJson(io.stdout, results)
   else if (hanging.length + offline.length === 0) io.stderr.line('no hanging transactions')
   return ExitCode.ok
 }

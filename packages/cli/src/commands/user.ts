@@ -46,8 +46,8 @@ async function setUserPassword(call: Call<PasswordOptions>, { isNew }: { readonl
     const { newPassword } = await import('@streambus/broker/secure')
     const password = options.generate ? newPassword() : await readPassword(io, `password for ${name}`)
     await alterUser(viaController(cluster), { name, mechanisms: ALL_MECHANISMS, password })
-    const shown = options.generate ? { password } : {}
-    if (options.json) printJson(io.stdout, { name, ...shown })
+    const passwordField = options.generate ? { password } : {}
+    if (options.json) printJson(io.stdout, { name, ...passwordField })
     else {
       io.stderr.line(isNew ? `added user ${name}` : `changed the password of user ${name}`)
       if (options.generate) io.stdout.line(password)

@@ -19,10 +19,10 @@ export async function verifyAuditCommand({ io, args, options }: Call): Promise<n
 }
 
 function* filesOf(path: string): Generator<AuditFile, void> {
-  const [folder, own] = [dirname(path), basename(path)]
+  const [folder, baseName] = [dirname(path), basename(path)]
   // Include files after a gap in the numbering, so that a deleted file shows as a break in the chain.
   const numbers = readdirSync(folder).flatMap(name => {
-    const number = name.startsWith(`${own}.`) ? name.slice(own.length + 1) : ''
+    const number = name.startsWith(`${baseName}.`) ? name.slice(baseName.length + 1) : ''
     return /^[1-9]\d*$/.test(number) ? [Number(number)] : []
   })
   for (const number of [...numbers.toSorted((a, b) => b - a), 0]) {

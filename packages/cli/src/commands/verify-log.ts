@@ -41,8 +41,8 @@ export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): 
   const report: VerifyReport = {
     finding: finding => output.finding(finding),
     file: file => output.file(file),
-    async progress(more) {
-      bytes += more
+    async progress(addedBytes) {
+      bytes += addedBytes
       await io.stdout.drained()
       if (io.stdout.isBroken) throw new OutputClosed()
       await setImmediate()
@@ -73,8 +73,8 @@ async function verifyTarget(
     if (onlyPath !== null) readDirectoryContext(disk, directory, report)
     else await verifyLogDirectory({ ...verify, disk, directory, report, onPartition: facts => output.partition(facts) })
   } else {
-    const silent: VerifyReport = { finding: () => {}, file: () => {} }
-    const context = readDirectoryContext(disk, dirname(directory), silent)
+    const silentReport: VerifyReport = { finding: () => {}, file: () => {} }
+    const context = readDirectoryContext(disk, dirname(directory), silentReport)
     const facts = await verifyPartition({ ...verify, disk, directory, report, context })
     if (onlyPath === null) output.partition(facts)
   }
@@ -84,8 +84,8 @@ function warnIfInUse(io: Io, { kind, directory }: VerifyTarget): boolean {
   const logDirectory = kind === 'partition' ? dirname(directory) : directory
   const holder = lockHolder(logDirectory)
   if (holder === null) return false
-  const what = `${logDirectory} is in use by ${holder}`
-  io.stderr.line(`streambus: ${what}: each partition's active segment may change during the check`)
+  const warning = `${logDirectory} is in use by ${holder}`
+  io.stderr.line(`streambus: ${warning}: each partition's active segment may change during the check`)
   return true
 }
 

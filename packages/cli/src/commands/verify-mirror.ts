@@ -33,7 +33,7 @@ interface Report {
   readonly problems: readonly string[]
 }
 
-/** The topics of the brokers, the schema registry and MirrorMaker 2. */
+/** Matches the internal topics of the brokers, the schema registry and MirrorMaker 2. */
 const NOT_MIRRORED = /^(__.*|_schemas|mm2-.*\.internal|.*\.checkpoints\.internal|heartbeats)$/
 
 /** The cluster of --bootstrap is the target. */
@@ -70,11 +70,11 @@ async function verify(mirror: Mirror, names: readonly string[]): Promise<Report>
   if ((await brokersOf(source)) === (await brokersOf(target))) {
     throw new UsageError('the source and the target are the same cluster')
   }
-  const all = await topicsOf(source)
-  const unknown = names.find(name => !all.has(name))
-  if (unknown !== undefined) throw new UsageError(`topic ${unknown} does not exist on the source`)
+  const sourceTopics = await topicsOf(source)
+  const unknownTopic = names.find(name => !sourceTopics.has(name))
+  if (unknownTopic !== undefined) throw new UsageError(`topic ${unknownTopic} does not exist on the source`)
   const topics = new Map(
-    [...all].filter(([name]) => (names.length > 0 ? names.includes(name) : !NOT_MIRRORED.test(name)))
+    [...sourceTopics].filter(([name]) => (names.length > 0 ? names.includes(name) : !NOT_MIRRORED.test(name)))
   )
   if (topics.size === 0) problems.push('the source has no topics that this user may describe')
   const { offsets, active, unsupported } = await groupsOf(source, topics)
@@ -93,7 +93,7 @@ async function verify(mirror: Mirror, names: readonly string[]): Promise<Report>
   return { partitions, groups, warnings, problems }
 }
 
-/** Cluster ids do not identify a cluster: operators reuse them. */
+/** Identifies a cluster by its broker addresses, because operators reuse cluster ids. */
 async function brokersOf(cluster: ClusterClient): Promise<string> {
   const { brokers } = await cluster.retry(() => cluster.metadata([]))
   return String(brokers.map(({ host, port }) => `${host}:${port}`).sort())
@@ -122,6 +122,6 @@ function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups,
   for (const warning of warnings) io.stderr.line(`streambus: warning: ${printable(warning)}`)
   for (const problem of problems) io.stderr.line(`streambus: ${printable(problem)}`)
   if (problems.length > 0) return
-  const compared = options.since === undefined ? 'record' : `record since ${printable(options.since)}`
-  io.stderr.line(`the target has every ${compared}${options.commitOffsets ? ', and the offsets of every group' : ''}`)
+  const scopeText = options.since === undefined ? 'record' : `record since ${printable(options.since)}`
+  io.stderr.line(`the target has every ${scopeText}${options.commitOffsets ? ', and the offsets of every group' : ''}`)
 }

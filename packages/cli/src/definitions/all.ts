@@ -19,7 +19,7 @@ import { defineTxn } from './txn.ts'
 import { defineDumpLog, defineVerifyAudit, defineVerifyLog, defineVerifyMirror } from './verify.ts'
 
 export function defineAll(definition: Definition): void {
-  const all = [
+  const defineFunctions = [
     defineStart,
     defineTopic,
     defineProduce,
@@ -47,5 +47,5 @@ export function defineAll(definition: Definition): void {
     defineBackup,
     defineCompletion
   ]
-  for (const define of all) define(definition)
+  for (const define of defineFunctions) define(definition)
 }

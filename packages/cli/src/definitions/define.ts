@@ -5,7 +5,7 @@ import type { Body, Call, GlobalOptions, Io } from '../io.ts'
 const INTERVAL_MS_MIN = 100
 const INTERVAL_MS_MAX = 3_600_000
 
-/** What every `defineX` receives: the command tree, and the slot for the selected command's body. */
+/** The argument of every `defineX` function: the command tree, and a slot for the selected command's handler. */
 export interface Definition {
   readonly io: Io
   readonly program: Command
@@ -18,8 +18,8 @@ export interface Definition {
 }
 
 /**
- * An action that loads its body only when it is chosen: help and usage errors must not wait for the network code.
- * Import nothing but commander and types in the files of this directory.
+ * Returns an action that imports its handler only when the command runs, so that help and usage errors do not wait for
+ * the network code to load. The files in this directory must import only commander and types.
  */
 export function lazy<Options>(definition: Definition, load: () => Promise<Body<Options>>) {
   return (...actionArguments: unknown[]): void => {
@@ -52,8 +52,9 @@ async function clientOptions(
   if (commandConfig === undefined && pairs.length === 0) return {}
   const { readClientSettings } = await import('../client-security.ts')
   const { security, bootstrap } = await readClientSettings(commandConfig, pairs)
-  const isNamed = program.getOptionValueSource('bootstrap') === 'cli' || io.env['STREAMBUS_BOOTSTRAP'] !== undefined
-  return bootstrap === null || isNamed ? { security } : { security, bootstrap }
+  const hasExplicitBootstrap =
+    program.getOptionValueSource('bootstrap') === 'cli' || io.env['STREAMBUS_BOOTSTRAP'] !== undefined
+  return bootstrap === null || hasExplicitBootstrap ? { security } : { security, bootstrap }
 }
 
 /** The examples at the end of a help text. */

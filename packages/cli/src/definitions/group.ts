@@ -70,7 +70,7 @@ StreamBus, STATUS also shows whether a group has stopped or is catching up.`
     )
 }
 
-/** The partitions and the target of an offset reset. */
+/** Adds the options that select the partitions and the target of an offset reset. */
 export function withResetOptions(command: Command): Command {
   return command
     .option('-t, --topic <topic[:0,1,…]>', 'a topic, or some of its partitions (repeatable)', collect)

@@ -11,29 +11,29 @@ const TIME_ENTRY_BYTES = 12
 
 /** An offset index entry is an int32 relative offset and an int32 position. Both must increase. */
 export function dumpOffsetIndex(file: DumpFile, report: Report): void {
-  const last = { offset: -1, position: -1 }
+  const previousEntry = { offset: -1, position: -1 }
   dumpEntries(file, report, OFFSET_ENTRY_BYTES, (bytes, at) => {
-    const relative = bytes.readInt32BE(at)
+    const relativeOffset = bytes.readInt32BE(at)
     const position = bytes.readInt32BE(at + 4)
-    report.item('entry', { offset: file.baseOffset + relative, position })
-    if (relative <= last.offset || position <= last.position)
+    report.item('entry', { offset: file.baseOffset + relativeOffset, position })
+    if (relativeOffset <= previousEntry.offset || position <= previousEntry.position)
       report.problem(at, 'the entry is not greater than the previous one')
-    last.offset = relative
-    last.position = position
+    previousEntry.offset = relativeOffset
+    previousEntry.position = position
   })
 }
 
 /** A time index entry is an int64 timestamp and an int32 relative offset. Neither may decrease. */
 export function dumpTimeIndex(file: DumpFile, report: Report): void {
-  const last = { timestamp: -1, offset: -1 }
+  const previousEntry = { timestamp: -1, offset: -1 }
   dumpEntries(file, report, TIME_ENTRY_BYTES, (bytes, at) => {
     const timestamp = Number(bytes.readBigInt64BE(at))
-    const relative = bytes.readInt32BE(at + 8)
-    report.item('entry', { timestamp, time: formatTimestamp(timestamp), offset: file.baseOffset + relative })
-    if (timestamp < last.timestamp || relative < last.offset)
+    const relativeOffset = bytes.readInt32BE(at + 8)
+    report.item('entry', { timestamp, time: formatTimestamp(timestamp), offset: file.baseOffset + relativeOffset })
+    if (timestamp < previousEntry.timestamp || relativeOffset < previousEntry.offset)
       report.problem(at, 'the entry is not greater than the previous one')
-    last.timestamp = timestamp
-    last.offset = relative
+    previousEntry.timestamp = timestamp
+    previousEntry.offset = relativeOffset
   })
 }
 
@@ -58,7 +58,7 @@ function dumpEntries(
 
 /**
  * Aborted transactions in Kafka's format: int16 version (0), int64 producer id, first offset, offset of the marker,
- * last stable offset. StreamBus adds a seal, which is shorter than an entry.
+ * last stable offset. StreamBus appends a checksummed trailer (the seal), which is shorter than an entry.
  */
 export function dumpTransactionIndex({ path }: DumpFile, report: Report): void {
   const bytes = readFileSync(path)

@@ -43,7 +43,7 @@ export interface SegmentOptions {
 /** A larger length indicates corruption: no broker accepts such a batch. */
 const BATCH_BYTES_MAX = 1024 * 1024 * 1024
 const DECOMPRESSED_BYTES_MAX = 1024 * 1024 * 1024
-/** Types of control records; from the third on only metadata logs have them (KIP-595, KIP-630, KIP-853). */
+/** Control record types by id. All but the first two occur only in metadata logs (KIP-595, KIP-630, KIP-853). */
 const CONTROL_TYPES = [
   'abort',
   'commit',
@@ -94,32 +94,35 @@ export class SegmentDump {
   /** Scans byte by byte for the next valid batch, and reports the skipped range. */
   #skipToBatch(file: DiskFile, from: number, fileBytes: number, atLeastBytes = 0): number {
     if (this.#isZeroToEnd(file, from, fileBytes)) return fileBytes
-    const next = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
-    const until = next < 0 ? fileBytes : next
+    const batchPosition = findValidBatch(file, { from: from + atLeastBytes, until: fileBytes }, 0)
+    const endPosition = batchPosition < 0 ? fileBytes : batchPosition
     // A tail that recovery truncated may start in the middle of a batch.
-    if (until > from) this.#report.item('skipped', { position: from, bytes: until - from })
-    return until
+    if (endPosition > from) this.#report.item('skipped', { position: from, bytes: endPosition - from })
+    return endPosition
   }
 
   /** Reads the batch at position `at` into the buffer. Returns its size, or 0 if no valid batch starts there. */
   #readBatch(file: DiskFile, at: number, fileBytes: number): number {
-    const leftBytes = fileBytes - at
-    const prefixBytes = Math.min(HEADER_BYTES, leftBytes)
+    const remainingBytes = fileBytes - at
+    const prefixBytes = Math.min(HEADER_BYTES, remainingBytes)
     file.read(this.#buffer.subarray(0, prefixBytes), at)
     if (isZero(this.#buffer.subarray(0, prefixBytes)) && this.#isZeroToEnd(file, at, fileBytes)) {
-      this.#report.item('tail', { position: at, preallocatedBytes: leftBytes })
+      this.#report.item('tail', { position: at, preallocatedBytes: remainingBytes })
       return 0
     }
-    if (leftBytes < HEADER_BYTES)
-      return this.#reportInvalid(at, `${leftBytes} bytes are too few for a batch header; possibly a torn write`)
+    if (remainingBytes < HEADER_BYTES)
+      return this.#reportInvalid(at, `${remainingBytes} bytes are too few for a batch header; possibly a torn write`)
     const magic = readMagic(this.#buffer, 0)
     if (magic !== MAGIC)
       return this.#reportInvalid(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
     const sizeBytes = PREFIX_BYTES + this.#buffer.readInt32BE(LENGTH_AT)
     if (sizeBytes < HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
       return this.#reportInvalid(at, `invalid batch size ${sizeBytes}`)
-    if (sizeBytes > leftBytes) {
-      return this.#reportInvalid(at, `batch of ${sizeBytes} bytes, but only ${leftBytes} remain; possibly a torn write`)
+    if (sizeBytes > remainingBytes) {
+      return this.#reportInvalid(
+        at,
+        `batch of ${sizeBytes} bytes, but only ${remainingBytes} remain; possibly a torn write`
+      )
     }
     if (sizeBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(sizeBytes)
     file.read(this.#buffer.subarray(0, sizeBytes), at)
@@ -193,9 +196,9 @@ export class SegmentDump {
       this.#report.problem(position, (error as Error).message)
       return
     }
-    const expected = readRecordCount(batch, 0)
-    if (count !== expected && !this.#report.isBroken)
-      this.#report.problem(position, `${count} records, but the header declares ${expected}`)
+    const expectedCount = readRecordCount(batch, 0)
+    if (count !== expectedCount && !this.#report.isBroken)
+      this.#report.problem(position, `${count} records, but the header declares ${expectedCount}`)
   }
 }
 

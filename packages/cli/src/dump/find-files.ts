@@ -17,7 +17,7 @@ export interface DumpFile {
 /** Expands each directory to its log files and those of its partition directories. Throws UsageError. */
 export function findFiles(paths: readonly string[]): DumpFile[] {
   return paths.flatMap(path => {
-    const files = statOrThrow(path).isDirectory() ? inDirectory(path, true) : [describe(path)]
+    const files = statOrThrow(path).isDirectory() ? filesInDirectory(path, true) : [describe(path)]
     if (files.length === 0) throw new UsageError(`${path} contains no log files`)
     return files
   })
@@ -31,11 +31,11 @@ function statOrThrow(path: string): ReturnType<typeof statSync> & object {
   }
 }
 
-function inDirectory(directory: string, descends: boolean): DumpFile[] {
+function filesInDirectory(directory: string, isRecursive: boolean): DumpFile[] {
   const entries = readdirSync(directory, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))
   return entries.flatMap(entry => {
     const path = join(directory, entry.name)
-    if (entry.isDirectory()) return descends ? inDirectory(path, false) : []
+    if (entry.isDirectory()) return isRecursive ? filesInDirectory(path, false) : []
     const name = classifyFileName(entry.name)
     return name === null || name.kind === 'other' ? [] : [dumpFile(path, name)]
   })
@@ -65,13 +65,17 @@ export interface VerifyTarget {
 
 /** Classifies a path from the command line. Throws UsageError if it is unreadable or has no log files. */
 export function findTarget(path: string): VerifyTarget {
-  const trimmed = path.length > 1 ? path.replace(/\/+$/, '') : path
+  const trimmedPath = path.length > 1 ? path.replace(/\/+$/, '') : path
   // Resolve a bare or dotted path, because the partition's name is taken from its directory name.
-  const resolved = /^\.{1,2}$/.test(basename(trimmed)) || basename(trimmed) === trimmed ? resolve(trimmed) : trimmed
-  if (statOrThrow(resolved).isDirectory()) return { ...kindOf(resolved), directory: resolved, onlyPath: null }
-  if (classifyFileName(basename(resolved)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
-  const directory = dirname(resolved)
-  return { ...kindOf(directory), directory, onlyPath: resolved }
+  const resolvedPath =
+    /^\.{1,2}$/.test(basename(trimmedPath)) || basename(trimmedPath) === trimmedPath
+      ? resolve(trimmedPath)
+      : trimmedPath
+  if (statOrThrow(resolvedPath).isDirectory())
+    return { ...kindOf(resolvedPath), directory: resolvedPath, onlyPath: null }
+  if (classifyFileName(basename(resolvedPath)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
+  const directory = dirname(resolvedPath)
+  return { ...kindOf(directory), directory, onlyPath: resolvedPath }
 }
 
 function kindOf(directory: string): { readonly kind: VerifyTarget['kind'] } {

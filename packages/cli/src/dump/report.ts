@@ -18,7 +18,7 @@ export class Report {
   readonly #quiet: boolean
   #file = ''
   #problems: string[] = []
-  #damagedFiles = 0
+  #corruptFileCount = 0
 
   constructor(sink: Sink, options: { json: boolean; quiet: boolean }) {
     this.#sink = sink
@@ -27,7 +27,7 @@ export class Report {
   }
 
   get damagedFiles(): number {
-    return this.#damagedFiles
+    return this.#corruptFileCount
   }
 
   get isBroken(): boolean {
@@ -40,7 +40,7 @@ export class Report {
     if (!this.#json && !this.#quiet) this.#sink.line(`\n${file}`)
   }
 
-  /** One batch, record or entry. */
+  /** Prints one batch, record or index entry. */
   item(type: string, facts: Readonly<Record<string, Fact>>): void {
     if (this.#quiet) return
     if (this.#json) {
@@ -48,7 +48,7 @@ export class Report {
       return
     }
     const indent = type === 'record' ? '    ' : '  '
-    const text = Object.entries(facts).map(([name, value]) => `${name}: ${show(value)}`)
+    const text = Object.entries(facts).map(([name, value]) => `${name}: ${formatValue(value)}`)
     this.#sink.line(`${indent}${text.join(' ')}`)
   }
 
@@ -61,7 +61,7 @@ export class Report {
 
   end({ file, bytes, counts }: Verdict): void {
     const problems = this.#problems
-    if (problems.length > 0) this.#damagedFiles++
+    if (problems.length > 0) this.#corruptFileCount++
     const isSound = problems.length === 0
     if (this.#json) {
       this.#sink.line(JSON.stringify({ type: 'file', file, bytes, ...counts, isSound, problems }))
@@ -78,7 +78,7 @@ export class Report {
 }
 
 /** Quotes anything but a plain word, so that a value cannot look like another field or control the terminal. */
-function show(value: Fact): string {
+function formatValue(value: Fact): string {
   if (typeof value === 'string') return /^[\w.:+-]+$/.test(value) ? value : printable(JSON.stringify(value))
   return typeof value === 'object' && value !== null ? printable(JSON.stringify(value)) : String(value)
 }

@@ -3,7 +3,7 @@ import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { CheckedFile, Finding, PartitionFacts } from '@streambus/storage-log/verify'
 import type { Sink } from '../sink.ts'
 
-/** More findings of one file than this are counted, but not kept and printed. */
+/** The maximum number of findings printed per file. Further findings are only counted. */
 const FINDINGS_MAX = 100
 
 interface FileFindings {
@@ -27,7 +27,7 @@ export class VerifyOutput {
   readonly #options: VerifyOutputOptions
   readonly #findings = new Map<string, FileFindings>()
   readonly #totals = { partitions: 0, files: 0, bytes: 0, damaged: 0, unreadable: 0, warnings: 0 }
-  #partitionDamage = 0
+  #corruptFilesInPartition = 0
   batches = 0
   records = 0
 
@@ -51,17 +51,17 @@ export class VerifyOutput {
   finding(finding: Finding): void {
     const { onlyPath } = this.#options
     if (onlyPath !== null && finding.path !== onlyPath) return
-    const found = this.#findings.get(finding.path) ?? { listed: [], damage: 0, warnings: 0, total: 0 }
-    this.#findings.set(finding.path, found)
-    found.total++
-    if (finding.severity === 'warning') found.warnings++
+    const fileFindings = this.#findings.get(finding.path) ?? { listed: [], damage: 0, warnings: 0, total: 0 }
+    this.#findings.set(finding.path, fileFindings)
+    fileFindings.total++
+    if (finding.severity === 'warning') fileFindings.warnings++
     if (finding.code === 'unreadable' && finding.severity === 'damage') this.#totals.unreadable++
-    else if (finding.severity === 'damage') found.damage++
+    else if (finding.severity === 'damage') fileFindings.damage++
     // When the limit is reached, corruption findings replace less severe ones.
-    if (found.listed.length < FINDINGS_MAX) found.listed.push(finding)
+    if (fileFindings.listed.length < FINDINGS_MAX) fileFindings.listed.push(finding)
     else if (finding.severity === 'damage') {
-      const lesser = found.listed.findIndex(each => each.severity !== 'damage')
-      if (lesser >= 0) found.listed[lesser] = finding
+      const minorIndex = fileFindings.listed.findIndex(each => each.severity !== 'damage')
+      if (minorIndex >= 0) fileFindings.listed[minorIndex] = finding
     }
   }
 
@@ -76,9 +76,9 @@ export class VerifyOutput {
   partition(facts: PartitionFacts): void {
     this.#flush()
     this.#totals.partitions++
-    const isSound = this.#partitionDamage === 0
-    const damagedFiles = this.#partitionDamage
-    this.#partitionDamage = 0
+    const isSound = this.#corruptFilesInPartition === 0
+    const damagedFiles = this.#corruptFilesInPartition
+    this.#corruptFilesInPartition = 0
     if (this.#options.json) return this.#line(JSON.stringify({ type: 'partition', ...facts, isSound, damagedFiles }))
     if (this.#options.quiet && isSound) return
     const { directory, logStartOffset, logEndOffset, segments, batches, records, bytes } = facts
@@ -112,41 +112,41 @@ export class VerifyOutput {
   }
 
   #take(path: string): FileFindings | null {
-    const found = this.#findings.get(path) ?? null
+    const findings = this.#findings.get(path) ?? null
     this.#findings.delete(path)
-    return found
+    return findings
   }
 
-  #print(file: CheckedFile, found: FileFindings | null): void {
-    const isSound = found === null || found.damage === 0
+  #print(file: CheckedFile, fileFindings: FileFindings | null): void {
+    const isSound = fileFindings === null || fileFindings.damage === 0
     if (!isSound) this.#totals.damaged++
-    if (!isSound) this.#partitionDamage++
-    if (found !== null && found.warnings > 0) this.#totals.warnings++
-    const findings = found?.listed ?? []
-    const omitted = (found?.total ?? 0) - findings.length
+    if (!isSound) this.#corruptFilesInPartition++
+    if (fileFindings !== null && fileFindings.warnings > 0) this.#totals.warnings++
+    const findings = fileFindings?.listed ?? []
+    const omitted = (fileFindings?.total ?? 0) - findings.length
     if (this.#options.json) {
-      const shown = findings.map(({ severity, code, position, message, nextOffset }) => {
+      const jsonFindings = findings.map(({ severity, code, position, message, nextOffset }) => {
         return { severity, code, position, message, ...(nextOffset === undefined ? {} : { nextOffset }) }
       })
       const { path, kind, bytes, counts } = file
       return this.#line(
-        JSON.stringify({ type: 'file', file: path, kind, bytes, ...counts, isSound, findings: shown, omitted })
+        JSON.stringify({ type: 'file', file: path, kind, bytes, ...counts, isSound, findings: jsonFindings, omitted })
       )
     }
     this.#printText(file, { findings, omitted, isSound })
   }
 
-  #printText(file: CheckedFile, found: { findings: readonly Finding[]; omitted: number; isSound: boolean }): void {
-    const shown = found.findings.filter(each => !this.#options.quiet || each.severity !== 'info')
-    for (const { severity, path, position, message, nextOffset } of shown) {
-      const where = position < 0 ? '' : ` at byte ${position}`
-      const word = severity === 'damage' ? 'DAMAGED' : severity
-      this.#line(`  ${word}: ${printable(path)}${where}: ${printable(message)}${nextReadableText(nextOffset)}`)
+  #printText(file: CheckedFile, result: { findings: readonly Finding[]; omitted: number; isSound: boolean }): void {
+    const visibleFindings = result.findings.filter(each => !this.#options.quiet || each.severity !== 'info')
+    for (const { severity, path, position, message, nextOffset } of visibleFindings) {
+      const positionText = position < 0 ? '' : ` at byte ${position}`
+      const label = severity === 'damage' ? 'DAMAGED' : severity
+      this.#line(`  ${label}: ${printable(path)}${positionText}: ${printable(message)}${nextReadableText(nextOffset)}`)
     }
-    if (found.omitted > 0) this.#line(`  … and ${formatCount(found.omitted)} more findings for this file`)
-    if (file.bytes < 0 || (this.#options.quiet && found.isSound)) return
+    if (result.omitted > 0) this.#line(`  … and ${formatCount(result.omitted)} more findings for this file`)
+    if (file.bytes < 0 || (this.#options.quiet && result.isSound)) return
     const counts = Object.entries(file.counts).map(([name, count]) => `${formatCount(count)} ${name}`)
-    const verdict = found.isSound ? 'sound' : 'DAMAGED'
+    const verdict = result.isSound ? 'sound' : 'DAMAGED'
     this.#line(`${printable(file.path)}: ${[formatBytes(file.bytes), ...counts].join(', ')}: ${verdict}`)
   }
 

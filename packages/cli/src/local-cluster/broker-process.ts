@@ -20,14 +20,14 @@ export interface BrokerProcessOptions {
 export class BrokerProcess {
   readonly #options: BrokerProcessOptions
   #child: ChildProcess | null = null
-  #restart: Timer | null = null
+  #restartTimer: Timer | null = null
   #isStopping = false
 
   constructor(options: BrokerProcessOptions) {
     this.#options = options
   }
 
-  /** Resolves with its ready line, or with its exit code when it cannot start. */
+  /** Resolves with the broker's "ready" output line, or with its exit code if it cannot start. */
   async start(): Promise<string | number> {
     const { args, log, clock } = this.#options
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
@@ -37,33 +37,33 @@ export class BrokerProcess {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
     })
     this.#child = child
-    const exited = once(child, 'exit') as Promise<[number | null, string | null]>
+    const exitEvent = once(child, 'exit') as Promise<[number | null, string | null]>
     createInterface({ input: child.stderr as NodeJS.ReadableStream }).on('line', log)
     const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream })
-    const ready = once(lines, 'line') as Promise<[string]>
-    const [first] = await Promise.race([ready, exited])
-    if (typeof first !== 'string') {
+    const readyEvent = once(lines, 'line') as Promise<[string]>
+    const [lineOrExitCode] = await Promise.race([readyEvent, exitEvent])
+    if (typeof lineOrExitCode !== 'string') {
       this.#child = null
-      return first ?? 1
+      return lineOrExitCode ?? 1
     }
-    void exited.then(([code, signal]) => {
+    void exitEvent.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
       log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
-      this.#restart = clock.after(RESTART_MS, () => void this.start())
+      this.#restartTimer = clock.after(RESTART_MS, () => void this.start())
     })
-    return first
+    return lineOrExitCode
   }
 
   /** Shuts the broker down gracefully. Resolves when it has exited. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    this.#restart?.cancel()
+    this.#restartTimer?.cancel()
     const child = this.#child
     if (child === null) return
-    const exited = once(child, 'exit')
-    // Not SIGTERM, which on Windows terminates the process without a graceful shutdown.
+    const exitEvent = once(child, 'exit')
+    // Close the IPC channel instead of sending SIGTERM, which on Windows skips the graceful shutdown.
     if (child.connected) child.disconnect()
-    await exited
+    await exitEvent
   }
 }

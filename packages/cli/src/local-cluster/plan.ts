@@ -20,8 +20,8 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
     throw new UsageError("--brokers requires exactly one listener, from which the other brokers' ports are derived")
   }
   const { name, host, port } = listener
-  const highest = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
-  if (port === 0 || highest > 65_535)
+  const highestPort = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
+  if (port === 0 || highestPort > 65_535)
     throw new UsageError(`--brokers ${count} requires a fixed listener port low enough for all brokers, not ${port}`)
   const isSecured = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
   // The inter-broker listener is unauthenticated, so it binds to loopback when client listeners are secured.
@@ -44,9 +44,9 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
         'admin.listener': adminOf(adminListener, i),
         // Only the first broker opens the registry listener. Every admin port also serves the registry.
         ...(i > 0 && { 'schema.registry.listener': 'none' }),
-        // The hash chain of an audit log has one writer.
+        // Each broker needs its own audit log, because a hash chain can have only one writer.
         ...(values['audit.log.path'] !== '' &&
-          count > 1 && { 'audit.log.path': numbered(values['audit.log.path'], i + 1) }),
+          count > 1 && { 'audit.log.path': withNodeId(values['audit.log.path'], i + 1) }),
         'log.dirs': values['log.dirs'].map(directory => path.join(directory, String(i + 1))).join(',')
       }
     }
@@ -54,7 +54,7 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
 }
 
 /** `audit.log` becomes `audit-2.log`. */
-function numbered(file: string, nodeId: number): string {
+function withNodeId(file: string, nodeId: number): string {
   const { dir, name, ext } = path.parse(file)
   return path.join(dir, `${name}-${nodeId}${ext}`)
 }

@@ -53,39 +53,39 @@ export function parseOffsets(
   let titles: readonly string[] = []
   for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
     if (/^[\s,;"]*$/.test(line)) continue
-    const declared: string | null = separator === null ? declaredSeparator(line) : null
-    const where = `--from-file ${path}, line ${index + 1}`
+    const excelSeparator: string | null = separator === null ? declaredSeparator(line) : null
+    const location = `--from-file ${path}, line ${index + 1}`
     const isFirst = separator === null || offsets.length + otherCount + titles.length === 0
-    separator ??= declared ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
-    if (declared !== null) continue
-    const found = splitColumns(line, separator)
-    if (found === null) throw new UsageError(`${where}: unterminated quote`)
-    if (isFirst && found.some(column => column.toLowerCase() === 'offset')) {
-      titles = found.map(column => column.toLowerCase())
+    separator ??= excelSeparator ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
+    if (excelSeparator !== null) continue
+    const rawColumns = splitColumns(line, separator)
+    if (rawColumns === null) throw new UsageError(`${location}: unterminated quote`)
+    if (isFirst && rawColumns.some(column => column.toLowerCase() === 'offset')) {
+      titles = rawColumns.map(column => column.toLowerCase())
       continue
     }
-    const columns = inOrder(found, titles)
+    const columns = inOrder(rawColumns, titles)
     if (columns.length !== COLUMNS_MIN && columns.length !== 4) {
-      throw new UsageError(`${where} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED}`)
+      throw new UsageError(`${location} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED}`)
     }
     if (columns.length === 4 && columns[0] !== groupId) {
       otherCount++
       continue
     }
     const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
-    if (topic === '') throw new UsageError(`${where}: the topic is empty; expected ${EXPECTED}`)
-    const partition = parseInteger(withoutZeroFraction(partitionText), `${where}: partition`, {
+    if (topic === '') throw new UsageError(`${location}: the topic is empty; expected ${EXPECTED}`)
+    const partition = parseInteger(withoutZeroFraction(partitionText), `${location}: partition`, {
       min: 0,
       max: PARTITION_MAX
     })
-    const offset = parseInteger(withoutZeroFraction(offsetText), `${where}: offset`, {
+    const offset = parseInteger(withoutZeroFraction(offsetText), `${location}: offset`, {
       min: 0,
       max: Number.MAX_SAFE_INTEGER
     })
-    const before = lineOf.get(`${topic}-${partition}`)
-    if (before !== undefined) {
+    const previousLine = lineOf.get(`${topic}-${partition}`)
+    if (previousLine !== undefined) {
       throw new UsageError(
-        `${where}: partition ${partition} of ${topic} is already on line ${before}; remove one of them`
+        `${location}: partition ${partition} of ${topic} is already on line ${previousLine}; remove one of them`
       )
     }
     lineOf.set(`${topic}-${partition}`, index + 1)
@@ -113,7 +113,7 @@ function inOrder(columns: readonly string[], titles: readonly string[]): readonl
   return knownTitles.map(name => columns[titles.indexOf(name)] ?? '')
 }
 
-/** Data tools write whole numbers as 5.0 where another row of the column is empty. */
+/** Removes a trailing ".0", which data tools add to integers if another row of the column is empty. */
 function withoutZeroFraction(text: string): string {
   return text.replace(/\.0+$/, '')
 }

@@ -14,7 +14,7 @@ export interface TargetOptions {
   readonly export?: boolean
 }
 
-const ALL = [
+const TARGET_OPTIONS_TEXT = [
   '--to-earliest',
   '--to-latest',
   '--to-offset N',
@@ -47,17 +47,17 @@ export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget 
     ])
   }
   if (byDuration !== undefined) {
-    targets.push(['--by-duration', () => ({ kind: 'time', timestampMs: ago(byDuration, nowMs) })])
+    targets.push(['--by-duration', () => ({ kind: 'time', timestampMs: timestampAgo(byDuration, nowMs) })])
   }
   if (fromFile !== undefined) targets.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
   const [first, second] = targets
   if (first === undefined && options.export) return { kind: 'current' }
-  if (first === undefined) throw new UsageError(`specify a target: one of ${ALL}`)
+  if (first === undefined) throw new UsageError(`specify a target: one of ${TARGET_OPTIONS_TEXT}`)
   if (second !== undefined) throw new UsageError(`${first[0]} and ${second[0]} are mutually exclusive`)
   return first[1]()
 }
 
-function ago(text: string, nowMs: number): number {
+function timestampAgo(text: string, nowMs: number): number {
   const timestampMs = nowMs - parseDuration(text, '--by-duration')
   if (timestampMs >= 0) return timestampMs
   throw new UsageError(`--by-duration is '${text}', which reaches before 1970; use --to-earliest`)

@@ -9,7 +9,7 @@ export interface SettingPair {
   readonly value: string
 }
 
-/** Reads NAME=VALUE pairs; 3d, 12h, 5GB, 512MiB are taken where a setting is a time or a size. Throws UsageError. */
+/** Parses NAME=VALUE pairs. Time and size settings accept units, such as 3d, 12h, 5GB or 512MiB. Throws UsageError. */
 export function parseSettings(pairs: readonly string[], option: string): SettingPair[] {
   return parsePairs(pairs, option).map(({ name, value }) => ({ name, value: settingValue(name.trim(), value) }))
 }

@@ -7,7 +7,7 @@ export type TopicSelection = ReadonlyMap<string, readonly number[] | null>
 
 const PARTITION_MAX = 2 ** 31 - 1
 
-/** Reads `--topic orders` and `--topic orders:0,1,2`; the same topic again adds to it. Throws UsageError. */
+/** Parses `--topic orders` and `--topic orders:0,1,2`. Repeating a topic merges its partitions. Throws UsageError. */
 export function parseTopics(texts: readonly string[]): TopicSelection {
   const selection = new Map<string, readonly number[] | null>()
   for (const text of texts) {
@@ -15,9 +15,9 @@ export function parseTopics(texts: readonly string[]): TopicSelection {
     const topic = colon < 0 ? text : text.slice(0, colon)
     if (topic === '') throw new UsageError(`--topic is '${text}'; expected TOPIC or TOPIC:0,1,2`)
     const partitions = colon < 0 ? null : parsePartitions(text.slice(colon + 1), text)
-    const before = selection.get(topic)
-    const isAll = partitions === null || before === null
-    selection.set(topic, isAll ? null : [...new Set([...(before ?? []), ...partitions])].sort((a, b) => a - b))
+    const previousIds = selection.get(topic)
+    const isAll = partitions === null || previousIds === null
+    selection.set(topic, isAll ? null : [...new Set([...(previousIds ?? []), ...partitions])].sort((a, b) => a - b))
   }
   return selection
 }
@@ -28,15 +28,17 @@ function parsePartitions(list: string, text: string): number[] {
 
 /** Throws UsageError for an unknown partition, and BrokerError for an unknown topic. */
 export async function resolveTopics(cluster: ClusterClient, selection: TopicSelection): Promise<Map<string, number[]>> {
-  const resolved = new Map<string, number[]>()
-  for (const [name, selected] of selection) {
+  const partitionsByTopic = new Map<string, number[]>()
+  for (const [name, selectedIds] of selection) {
     const { partitions } = await cluster.topic(name)
-    const all = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
-    const missing = selected?.find(partition => !all.includes(partition))
-    if (missing !== undefined) {
-      throw new UsageError(`--topic lists partition ${missing}, but topic ${name} has partitions 0 … ${all.length - 1}`)
+    const allIds = partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
+    const unknownId = selectedIds?.find(partition => !allIds.includes(partition))
+    if (unknownId !== undefined) {
+      throw new UsageError(
+        `--topic lists partition ${unknownId}, but topic ${name} has partitions 0 … ${allIds.length - 1}`
+      )
     }
-    resolved.set(name, selected === null ? all : [...selected])
+    partitionsByTopic.set(name, selectedIds === null ? allIds : [...selectedIds])
   }
-  return resolved
+  return partitionsByTopic
 }

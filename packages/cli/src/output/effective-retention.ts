@@ -16,7 +16,7 @@ export interface RetentionBounds {
 export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
   const byName = new Map(configs.map(config => [config.name, config]))
   const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
-  const isOwn = (name: string): boolean => {
+  const isOverridden = (name: string): boolean => {
     const config = byName.get(name)
     return config !== undefined && isOverride(config)
   }
@@ -29,8 +29,8 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
     segmentMs: number('segment.ms'),
     segmentBytes: number('segment.bytes'),
     maxMessageBytes: number('max.message.bytes'),
-    hasOwnSegmentMs: !isStreamBus || isOwn('segment.ms'),
-    hasOwnSegmentBytes: !isStreamBus || isOwn('segment.bytes')
+    hasOwnSegmentMs: !isStreamBus || isOverridden('segment.ms'),
+    hasOwnSegmentBytes: !isStreamBus || isOverridden('segment.bytes')
   }
   if (Object.values(settings).some(Number.isNaN)) return null
   const isOn = (name: string): boolean => byName.get(name)?.value === 'true'
@@ -64,11 +64,11 @@ export function retentionText(
 ) {
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
   const isCompacted = policy.includes('compact')
-  const what = isCompacted ? 'the latest record of each key' : 'all records'
-  if (ms === null && bytesPerPartition === null) return `${what}, indefinitely`
+  const subject = isCompacted ? 'the latest record of each key' : 'all records'
+  if (ms === null && bytesPerPartition === null) return `${subject}, indefinitely`
   const retentionMs = Number(configs.find(({ name }) => name === 'retention.ms')?.value)
   const time = ms === null ? 'indefinitely' : `for ${formatDuration(retentionMs)}, at most ${formatDuration(ms)}`
-  if (bytesPerPartition === null) return `${what} ${time}; no size limit`
-  const all = partitions === 1 ? '' : `, ${formatBytes(bytes ?? 0)} in all ${partitions}`
-  return `${what} ${time}; at most ${formatBytes(bytesPerPartition)} per partition${all}`
+  if (bytesPerPartition === null) return `${subject} ${time}; no size limit`
+  const totalText = partitions === 1 ? '' : `, ${formatBytes(bytes ?? 0)} in all ${partitions}`
+  return `${subject} ${time}; at most ${formatBytes(bytesPerPartition)} per partition${totalText}`
 }

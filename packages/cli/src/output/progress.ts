@@ -3,7 +3,7 @@ import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
 
-const EVERY_MS = 500
+const UPDATE_INTERVAL_MS = 500
 
 export interface Amount {
   /** Undefined if only bytes are counted. */
@@ -19,7 +19,7 @@ export class Progress {
   readonly #amount: () => Amount
   readonly #startedMs: number
   #timer: Timer | null = null
-  #last: Amount & { readonly atMs: number }
+  #lastSample: Amount & { readonly atMs: number }
 
   constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => Amount }) {
     this.#clock = options.clock
@@ -27,7 +27,7 @@ export class Progress {
     this.#isShown = options.isShown
     this.#amount = options.amount
     this.#startedMs = options.clock.monotonicMs()
-    this.#last = { records: 0, bytes: 0, atMs: this.#startedMs }
+    this.#lastSample = { records: 0, bytes: 0, atMs: this.#startedMs }
     if (this.#isShown) this.#schedule()
   }
 
@@ -49,7 +49,7 @@ export class Progress {
   }
 
   #schedule(): void {
-    this.#timer = this.#clock.after(EVERY_MS, () => {
+    this.#timer = this.#clock.after(UPDATE_INTERVAL_MS, () => {
       this.#print()
       this.#schedule()
     })
@@ -59,10 +59,10 @@ export class Progress {
     const amount = this.#amount()
     const { records, bytes } = amount
     const atMs = this.#clock.monotonicMs()
-    const more = records === undefined ? {} : { records: records - (this.#last.records ?? 0) }
-    const since = { ...more, bytes: bytes - this.#last.bytes }
-    const text = `${describe(amount)}, ${rate(since, atMs - this.#last.atMs)}`
-    this.#last = { ...amount, atMs }
+    const recordDelta = records === undefined ? {} : { records: records - (this.#lastSample.records ?? 0) }
+    const delta = { ...recordDelta, bytes: bytes - this.#lastSample.bytes }
+    const text = `${describe(amount)}, ${rate(delta, atMs - this.#lastSample.atMs)}`
+    this.#lastSample = { ...amount, atMs }
     this.#sink.write(this.#sink.canRedraw ? `\r${text}\u001b[K` : `${text}\n`)
   }
 }
@@ -73,6 +73,6 @@ function describe({ records, bytes }: Amount): string {
 
 function rate({ records, bytes }: Amount, elapsedMs: number): string {
   const seconds = Math.max(elapsedMs, 1) / 1000
-  const counted = records === undefined ? '' : `${formatCount(Math.round(records / seconds))} records/s, `
-  return `${counted}${formatBytes(Math.round(bytes / seconds))}/s`
+  const recordRate = records === undefined ? '' : `${formatCount(Math.round(records / seconds))} records/s, `
+  return `${recordRate}${formatBytes(Math.round(bytes / seconds))}/s`
 }

@@ -73,7 +73,7 @@ const CHUNK_BYTES = 256 * 1024
 export class OutputBuffer {
   readonly #sink: Sink
   #chunk: Buffer = Buffer.allocUnsafeSlow(CHUNK_BYTES)
-  #used = 0
+  #usedBytes = 0
 
   constructor(sink: Sink) {
     this.#sink = sink
@@ -82,7 +82,7 @@ export class OutputBuffer {
   /** Appends a copy of `bytes`. Null appends nothing. */
   bytes(bytes: Buffer | null): void {
     if (bytes === null) return
-    if (bytes.length > this.#chunk.length - this.#used) {
+    if (bytes.length > this.#chunk.length - this.#usedBytes) {
       this.flush()
       if (bytes.length > this.#chunk.length) {
         // Copy, because the caller may reuse the buffer.
@@ -90,13 +90,13 @@ export class OutputBuffer {
         return
       }
     }
-    bytes.copy(this.#chunk, this.#used)
-    this.#used += bytes.length
+    bytes.copy(this.#chunk, this.#usedBytes)
+    this.#usedBytes += bytes.length
   }
 
   byte(value: number): void {
-    if (this.#used === this.#chunk.length) this.flush()
-    this.#chunk[this.#used++] = value
+    if (this.#usedBytes === this.#chunk.length) this.flush()
+    this.#chunk[this.#usedBytes++] = value
   }
 
   text(text: string): void {
@@ -105,10 +105,10 @@ export class OutputBuffer {
 
   /** Writes everything to the sink. The rest of the chunk is reused, so small flushes do not allocate. */
   flush(): void {
-    if (this.#used === 0) return
-    this.#sink.write(this.#chunk.subarray(0, this.#used))
-    this.#chunk = this.#chunk.subarray(this.#used)
-    this.#used = 0
+    if (this.#usedBytes === 0) return
+    this.#sink.write(this.#chunk.subarray(0, this.#usedBytes))
+    this.#chunk = this.#chunk.subarray(this.#usedBytes)
+    this.#usedBytes = 0
     if (this.#chunk.length < CHUNK_BYTES / 4) this.#chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES)
   }
 }

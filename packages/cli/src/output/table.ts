@@ -1,4 +1,4 @@
-// Prints tables, lists of facts and JSON, fitted to the width of the terminal.
+// Prints tables, name-value lists and JSON, fitted to the width of the terminal.
 import { styleText } from 'node:util'
 import { printable } from '@streambus/admin/format'
 import { ExitCode } from '../exit-codes.ts'
@@ -27,22 +27,22 @@ const WRAP_MIN = 20
 
 /** Renders a header line and the rows, with two spaces between columns. Fits the table to `widthMax` if possible. */
 export function renderTable<Row>(
-  all: readonly Column<Row>[],
+  allColumns: readonly Column<Row>[],
   rows: readonly Row[],
   widthMax = Number.POSITIVE_INFINITY
 ): string[] {
-  const measured = all.map(column => {
+  const measuredColumns = allColumns.map(column => {
     const cells = rows.map(row => printable(String(column.value(row))))
     const widest = cells.reduce((width, cell) => Math.max(width, cell.length), column.title.length)
     return { ...column, cells, widest }
   })
-  const columns = withoutDropped(measured, widthMax)
+  const columns = columnsThatFit(measuredColumns, widthMax)
   const widths = fittedWidths(columns, widthMax)
-  const last = columns.length - 1
+  const lastIndex = columns.length - 1
   const lines = rows.flatMap((_, row) => {
-    const cells = columns.map(({ cells: own, wraps }, index) => {
-      const [cell = '', width = 0] = [own[row], widths[index]]
-      return wraps && index === last ? wrapText(cell, width) : [truncateMiddle(cell, width)]
+    const cells = columns.map(({ cells: columnCells, wraps }, index) => {
+      const [cell = '', width = 0] = [columnCells[row], widths[index]]
+      return wraps && index === lastIndex ? wrapText(cell, width) : [truncateMiddle(cell, width)]
     })
     const height = Math.max(...cells.map(parts => parts.length))
     return Array.from({ length: height }, (__, line) => cells.map(parts => parts[line] ?? ''))
@@ -58,31 +58,33 @@ export function renderTable<Row>(
   )
 }
 
-interface Measured extends Pick<Column<never>, 'title' | 'canTruncate' | 'canOmit' | 'wraps'> {
+interface MeasuredColumn extends Pick<Column<never>, 'title' | 'canTruncate' | 'canOmit' | 'wraps'> {
   readonly widest: number
 }
 
 /** Omits droppable columns from the right until the remaining columns fit at their preferred widths. */
-function withoutDropped<C extends Measured>(columns: readonly C[], max: number): readonly C[] {
+function columnsThatFit<C extends MeasuredColumn>(columns: readonly C[], max: number): readonly C[] {
   const preferredWidth = ({ widest, canTruncate, wraps }: C): number =>
     canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_MIN) : widest
   const total = columns.reduce((sum, column) => sum + preferredWidth(column) + GAP, -GAP)
   const at = columns.findLastIndex(({ canOmit }) => canOmit)
-  return total <= max || at < 0 ? columns : withoutDropped(columns.toSpliced(at, 1), max)
+  return total <= max || at < 0 ? columns : columnsThatFit(columns.toSpliced(at, 1), max)
 }
 
 /** Returns the column widths after shrinking the widest truncatable columns until the table fits, if it can. */
-function fittedWidths(columns: readonly Measured[], max: number): number[] {
+function fittedWidths(columns: readonly MeasuredColumn[], max: number): number[] {
   const widths = columns.map(({ widest }) => widest)
   const total = widths.reduce((sum, width) => sum + width + GAP, -GAP)
-  const spare = (index: number): number => {
-    const { title, canTruncate, wraps } = columns[index] as Measured
-    const least = wraps ? WRAP_MIN : canTruncate ? TRUNCATED_WIDTH_MIN : Number.POSITIVE_INFINITY
-    return (widths[index] as number) - Math.max(least, title.length)
+  const spareWidth = (index: number): number => {
+    const { title, canTruncate, wraps } = columns[index] as MeasuredColumn
+    const widthMin = wraps ? WRAP_MIN : canTruncate ? TRUNCATED_WIDTH_MIN : Number.POSITIVE_INFINITY
+    return (widths[index] as number) - Math.max(widthMin, title.length)
   }
-  for (let over = total - max; over > 0; over--) {
-    const at = widths.map((_, index) => index).reduce((best, index) => (spare(index) > spare(best) ? index : best))
-    if (spare(at) <= 0) break
+  for (let excessWidth = total - max; excessWidth > 0; excessWidth--) {
+    const at = widths
+      .map((_, index) => index)
+      .reduce((best, index) => (spareWidth(index) > spareWidth(best) ? index : best))
+    if (spareWidth(at) <= 0) break
     widths[at] = (widths[at] as number) - 1
   }
   return widths
@@ -111,12 +113,12 @@ export function bold(sink: Sink, text: string): string {
 export function printFacts(sink: Sink, facts: readonly (readonly [name: string, value: string | number])[]): void {
   const width = Math.max(...facts.map(([name]) => name.length)) + 1
   for (const [name, value] of facts) {
-    const [first = '', ...more] = wrapText(
+    const [firstLine = '', ...continuationLines] = wrapText(
       printable(String(value)),
       Math.max(WRAP_MIN, sink.size.columns - width - GAP)
     )
-    sink.line(`${`${name}:`.padEnd(width)}  ${first}`.trimEnd())
-    for (const line of more) sink.line(`${' '.repeat(width + GAP)}${line}`)
+    sink.line(`${`${name}:`.padEnd(width)}  ${firstLine}`.trimEnd())
+    for (const line of continuationLines) sink.line(`${' '.repeat(width + GAP)}${line}`)
   }
 }
 

@@ -40,27 +40,27 @@ export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Pr
   let isInterrupted = false
   let wake: (() => void) | null = null
   let timer: Timer | null = null
-  const undo = io.onInterrupt(() => {
+  const removeInterruptHandler = io.onInterrupt(() => {
     isInterrupted = true
     timer?.cancel()
     wake?.()
     abort()
   })
   const isDone = (): boolean => isInterrupted || stdout.isBroken
-  let last: readonly string[] | null = null
+  let lastFrame: readonly string[] | null = null
   try {
     while (!isDone()) {
       let errorLines: string[] = []
-      const before = last
+      const previousFrame = lastFrame
       try {
-        last = await frame()
+        lastFrame = await frame()
       } catch (error) {
         if (isDone()) break
-        if (before === null || !isRetriable(error)) throw error
+        if (previousFrame === null || !isRetriable(error)) throw error
         errorLines = [`streambus: ${(error as Error).message}`]
       }
       if (isDone()) break
-      show(stdout, [...errorLines, ...(last ?? [])], before === null)
+      show(stdout, [...errorLines, ...(lastFrame ?? [])], previousFrame === null)
       await stdout.drained()
       if (isDone()) break
       await new Promise<void>(resolve => {
@@ -69,7 +69,7 @@ export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Pr
       })
     }
   } finally {
-    undo()
+    removeInterruptHandler()
   }
 }
 
@@ -82,14 +82,14 @@ function show(sink: Sink, lines: readonly string[], isFirst: boolean): void {
   const { columns } = sink.size
   const rows = usableRows(sink)
   const fits = lines.length <= rows
-  const shown = fits ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
-  const text = shown.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
+  const visibleLines = fits ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
+  const text = visibleLines.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
   sink.write(`${isFirst ? CLEAR : HOME}${text}${CLEAR_BELOW}`)
 }
 
 export interface WatchOptions {
   readonly watch?: boolean
-  /** In milliseconds. */
+  /** The refresh interval in milliseconds. */
   readonly interval?: number
 }
 
@@ -115,7 +115,7 @@ export async function watchCluster(
   const intervalMs = options.interval ?? INTERVAL_MS
   const stop = Promise.withResolvers<void>()
   let isStopped = false
-  const watching = withCluster(
+  const watchLoop = withCluster(
     call,
     cluster =>
       watch({
@@ -135,26 +135,26 @@ export async function watchCluster(
     () => isStopped
   )
   // An interrupt must not wait for an unresponsive broker.
-  await Promise.race([watching, stop.promise])
+  await Promise.race([watchLoop, stop.promise])
   return ExitCode.ok
 }
 
 /** A sink with the width of another one, but without terminal styles. */
 class CaptureSink extends Sink {
-  readonly #like: Sink
+  readonly #target: Sink
 
-  constructor(stream: Writable, like: Sink) {
+  constructor(stream: Writable, target: Sink) {
     super(stream)
-    this.#like = like
+    this.#target = target
   }
 
   override get size(): Sink['size'] {
-    return this.#like.size
+    return this.#target.size
   }
 }
 
-/** Captures the lines that `print` writes, without styles, at the width of `like`. */
-export function printedLines(like: Sink, print: (sink: Sink) => void): string[] {
+/** Captures the lines that `print` writes, without styles, at the width of `target`. */
+export function printedLines(target: Sink, print: (sink: Sink) => void): string[] {
   const chunks: string[] = []
   const stream = new Writable({
     write(chunk: Buffer, _encoding, done) {
@@ -162,6 +162,6 @@ export function printedLines(like: Sink, print: (sink: Sink) => void): string[] 
       done()
     }
   })
-  print(new CaptureSink(stream, like))
+  print(new CaptureSink(stream, target))
   return chunks.join('').replace(/\n$/, '').split('\n')
 }

@@ -6,9 +6,9 @@ export function wrapText(text: string, width: number): string[] {
   const lines: string[] = []
   let line = ''
   for (const word of text.split(' ')) {
-    const longer = line === '' ? word : `${line} ${word}`
-    if (longer.length <= width) {
-      line = longer
+    const extendedLine = line === '' ? word : `${line} ${word}`
+    if (extendedLine.length <= width) {
+      line = extendedLine
       continue
     }
     if (line !== '') lines.push(line)

@@ -11,12 +11,12 @@ export interface CsvRules {
   readonly nullText: Buffer | null
 }
 
-type Take = (key: Buffer | null, value: Buffer | null) => void
+type RecordCallback = (key: Buffer | null, value: Buffer | null) => void
 
 /** Decodes lines as latin1, which maps each byte to one character, so that all bytes are preserved. */
 export class CsvRecords {
   readonly #rules: CsvRules
-  readonly #take: Take
+  readonly #onRecord: RecordCallback
   readonly #nullText: string | null
   #separator: string | null
   /** The column count of the first row, which all rows must have. */
@@ -25,11 +25,11 @@ export class CsvRecords {
   #isValueFirst = false
   #line = 0
   /** A row whose quoted column continues on the next line, and its first line number. */
-  #open: { readonly text: string; readonly line: number } | null = null
+  #partialRow: { readonly text: string; readonly line: number } | null = null
 
-  constructor(rules: CsvRules, take: Take) {
+  constructor(rules: CsvRules, onRecord: RecordCallback) {
     this.#rules = rules
-    this.#take = take
+    this.#onRecord = onRecord
     this.#separator = rules.separator?.toString('latin1') ?? null
     this.#nullText = rules.nullText?.toString('latin1') ?? null
   }
@@ -38,24 +38,24 @@ export class CsvRecords {
     this.#line++
     const text = bytes.toString('latin1', start, end)
     // Spreadsheets save empty rows with their separators.
-    if (this.#open === null && /^[\s,;]*$/.test(text)) return
-    const declared = this.#line === 1 ? declaredSeparator(text) : null
-    if (declared !== null) {
-      this.#separator ??= declared
+    if (this.#partialRow === null && /^[\s,;]*$/.test(text)) return
+    const excelSeparator = this.#line === 1 ? declaredSeparator(text) : null
+    if (excelSeparator !== null) {
+      this.#separator ??= excelSeparator
       return
     }
-    const line = this.#open?.line ?? this.#line
-    const row = this.#open === null ? text : `${this.#open.text}\n${text}`
-    this.#separator ??= this.#find(row)
+    const line = this.#partialRow?.line ?? this.#line
+    const row = this.#partialRow === null ? text : `${this.#partialRow.text}\n${text}`
+    this.#separator ??= this.#detectSeparator(row)
     // Without a separator the row is one column, which must not be split at a comma.
     const columns = splitRow(row, this.#separator ?? '\n')
-    this.#open = columns === null ? { text: row, line } : null
+    this.#partialRow = columns === null ? { text: row, line } : null
     if (columns !== null) this.#takeRow(columns, line)
   }
 
   end(): void {
-    if (this.#open === null) return
-    throw new InputError(`line ${this.#open.line}: unterminated quote`)
+    if (this.#partialRow === null) return
+    throw new InputError(`line ${this.#partialRow.line}: unterminated quote`)
   }
 
   #takeRow(row: readonly string[], line: number): void {
@@ -63,9 +63,9 @@ export class CsvRecords {
     const isFirst = this.#columnCount === 0
     if (isFirst) this.#columnCount = columns.length
     if (columns.length > COLUMNS_MAX || columns.length !== this.#columnCount) {
-      const before = isFirst ? '' : `, the first row has ${this.#columnCount}`
+      const firstRowHint = isFirst ? '' : `, the first row has ${this.#columnCount}`
       throw new InputError(
-        `line ${line} has ${columns.length} column(s)${before}; expected a value, or a key and a value, quoted if they contain the separator`
+        `line ${line} has ${columns.length} column(s)${firstRowHint}; expected a value, or a key and a value, quoted if they contain the separator`
       )
     }
     const titles = columns.map(column => column.trim().toLowerCase()).join()
@@ -74,7 +74,7 @@ export class CsvRecords {
       return
     }
     const [value = '', key] = this.#isValueFirst ? columns : columns.toReversed()
-    this.#take(key === undefined ? this.#rules.key : this.#bytesOf(key), this.#bytesOf(value))
+    this.#onRecord(key === undefined ? this.#rules.key : this.#bytesOf(key), this.#bytesOf(value))
   }
 
   #bytesOf(column: string): Buffer | null {
@@ -82,14 +82,14 @@ export class CsvRecords {
   }
 
   /** Detects the separator from the first row; null if the row has one column. */
-  #find(row: string): string | null {
-    const found = separatorsFor(row, count => count === COLUMNS_MAX)
-    if (found.length > 1) {
+  #detectSeparator(row: string): string | null {
+    const separators = separatorsFor(row, count => count === COLUMNS_MAX)
+    if (separators.length > 1) {
       throw new InputError(
-        `line ${this.#line}: the separator is ambiguous (${found.map(each => JSON.stringify(each)).join(' or ')}); choose one with -K`
+        `line ${this.#line}: the separator is ambiguous (${separators.map(each => JSON.stringify(each)).join(' or ')}); choose one with -K`
       )
     }
     // A row with too many columns must be rejected, not treated as one column.
-    return found[0] ?? separatorsFor(row, count => count > COLUMNS_MAX)[0] ?? null
+    return separators[0] ?? separatorsFor(row, count => count > COLUMNS_MAX)[0] ?? null
   }
 }

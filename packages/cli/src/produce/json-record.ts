@@ -13,7 +13,7 @@ export interface JsonRecord {
   readonly partition: number | null
 }
 
-const NAMES = new Set(
+const FIELD_NAMES = new Set(
   ['topic', 'partition', 'offset', 'timestamp', 'time'].concat('key', 'keyBase64', 'value', 'valueBase64', 'headers')
 )
 const HEADER_NAMES = new Set(['name', 'value', 'valueBase64'])
@@ -22,7 +22,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3
 /** Throws InputError. */
 export function parseJsonRecord(text: string): JsonRecord {
   const record = objectOf(parse(text), 'the line')
-  rejectUnknownFields(record, NAMES)
+  rejectUnknownFields(record, FIELD_NAMES)
   if (!('value' in record) && !('valueBase64' in record)) {
     throw new InputError('has neither "value" nor "valueBase64"; use "value": null for a tombstone')
   }
@@ -45,16 +45,18 @@ function parse(text: string): unknown {
   }
 }
 
-function objectOf(value: unknown, what: string): Record<string, unknown> {
+function objectOf(value: unknown, subject: string): Record<string, unknown> {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Record<string, unknown>
-  throw new InputError(`${what} is not an object such as {"key": "k", "value": "v"}`)
+  throw new InputError(`${subject} is not an object such as {"key": "k", "value": "v"}`)
 }
 
 /** Rejects unknown fields, because the value of a misspelled field would be lost silently. */
-function rejectUnknownFields(record: Record<string, unknown>, known: ReadonlySet<string>): void {
-  const unknown = Object.keys(record).find(name => !known.has(name))
-  if (unknown === undefined) return
-  throw new InputError(`has the unknown field ${JSON.stringify(unknown)}; expected one of ${[...known].join(', ')}`)
+function rejectUnknownFields(record: Record<string, unknown>, fieldNames: ReadonlySet<string>): void {
+  const unknownField = Object.keys(record).find(name => !fieldNames.has(name))
+  if (unknownField === undefined) return
+  throw new InputError(
+    `has the unknown field ${JSON.stringify(unknownField)}; expected one of ${[...fieldNames].join(', ')}`
+  )
 }
 
 function headerOf(value: unknown): Header {

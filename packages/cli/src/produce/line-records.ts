@@ -30,12 +30,12 @@ export interface LineRecords {
   end(): void
 }
 
-export function lineRecords(rules: LineRules, take: RecordHandler): LineRecords {
-  if (rules.format === 'csv') return new CsvRecords(rules, take)
-  return rules.format === 'json' ? jsonRecords(rules, take) : rawRecords(rules, take)
+export function lineRecords(rules: LineRules, onRecord: RecordHandler): LineRecords {
+  if (rules.format === 'csv') return new CsvRecords(rules, onRecord)
+  return rules.format === 'json' ? jsonRecords(rules, onRecord) : rawRecords(rules, onRecord)
 }
 
-function jsonRecords({ key }: LineRules, take: RecordHandler): LineRecords {
+function jsonRecords({ key }: LineRules, onRecord: RecordHandler): LineRecords {
   let line = 0
   return {
     take(bytes, start, end) {
@@ -46,7 +46,7 @@ function jsonRecords({ key }: LineRules, take: RecordHandler): LineRecords {
       if (text.trim() === '') return
       try {
         const record = parseJsonRecord(text)
-        take(record.key ?? key, record.value, record)
+        onRecord(record.key ?? key, record.value, record)
       } catch (error) {
         const isInvalid = error instanceof InputError || error instanceof RangeError
         throw isInvalid ? new InputError(`line ${line}: ${error.message}`) : error
@@ -63,7 +63,7 @@ const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d])
 
 function rawRecords(
   { key, separator, nullText, notice, skipsBlankLines }: LineRules,
-  take: RecordHandler
+  onRecord: RecordHandler
 ): LineRecords {
   const orNull = (bytes: Buffer): Buffer | null => (nullText?.equals(bytes) ? null : bytes)
   let line = 0
@@ -73,11 +73,11 @@ function rawRecords(
   // A JSON value may be quoted, so with a tab separator one quoted column does not indicate a spreadsheet.
   const quotesMax = separator?.[0] === TAB ? 1 : 0
   const checkQuotes = (text: Buffer, at: number): void => {
-    const closing = text[0] === QUOTE ? text.indexOf(QUOTE, 1) : -1
-    if (closing > at) {
+    const closingAt = text[0] === QUOTE ? text.indexOf(QUOTE, 1) : -1
+    if (closingAt > at) {
       throw new InputError(`line ${line} starts with a quoted column that contains the separator; use --format csv`)
     }
-    if (Number(closing !== -1 && closing === at - 1) + Number(isQuoted(text.subarray(at + 1))) <= quotesMax) return
+    if (Number(closingAt !== -1 && closingAt === at - 1) + Number(isQuoted(text.subarray(at + 1))) <= quotesMax) return
     hasQuotes = true
     notice(`line ${line} has a quoted column, and the quotes are sent as data; --format csv removes them`)
   }
@@ -85,10 +85,10 @@ function rawRecords(
     const at = text.indexOf(separator as Buffer)
     // Skip a blank line.
     if (at === -1 && text.every(byte => BLANKS.has(byte))) return
-    if (at === -1) throw noKey(line, separator as Buffer)
+    if (at === -1) throw missingKeyError(line, separator as Buffer)
     const valueAt = at + (separator as Buffer).length
     if (isCsvSeparator && !hasQuotes && (text[0] === QUOTE || text[valueAt] === QUOTE)) checkQuotes(text, at)
-    take(orNull(text.subarray(0, at)), orNull(text.subarray(valueAt)))
+    onRecord(orNull(text.subarray(0, at)), orNull(text.subarray(valueAt)))
   }
   return {
     take(bytes, start, end) {
@@ -102,7 +102,7 @@ function rawRecords(
         )
       }
       isLastEmpty = end === start
-      take(key, orNull(text))
+      onRecord(key, orNull(text))
     },
     end() {
       if (isLastEmpty) notice('the last line is empty, and is sent as a record with an empty value')
@@ -110,7 +110,7 @@ function rawRecords(
   }
 }
 
-function noKey(line: number, separator: Buffer): InputError {
+function missingKeyError(line: number, separator: Buffer): InputError {
   const text = separator.toString()
   const hint = text === 't' ? "; for a tab, quote the backslash: -K '\\t'" : ''
   return new InputError(`line ${line} has no key: the separator ${JSON.stringify(text)} is missing${hint}`)

@@ -11,13 +11,13 @@ export type LineHandler = (bytes: Buffer, start: number, end: number) => void
  * spans chunks is copied once.
  */
 export class LineSplitter {
-  readonly #take: LineHandler
+  readonly #onLine: LineHandler
   readonly #lineBytesMax: number
   #parts: Buffer[] = []
   #partsBytes = 0
 
-  constructor(take: LineHandler, lineBytesMax = LINE_BYTES_MAX) {
-    this.#take = take
+  constructor(onLine: LineHandler, lineBytesMax = LINE_BYTES_MAX) {
+    this.#onLine = onLine
     this.#lineBytesMax = lineBytesMax
   }
 
@@ -26,17 +26,17 @@ export class LineSplitter {
     let start = 0
     let end = chunk.indexOf(NEWLINE)
     if (end !== -1 && this.#partsBytes > 0) {
-      this.#keep(chunk.subarray(0, end))
+      this.#bufferPart(chunk.subarray(0, end))
       this.#flush()
       start = end + 1
       end = chunk.indexOf(NEWLINE, start)
     }
     while (end !== -1) {
-      this.#take(chunk, start, end)
+      this.#onLine(chunk, start, end)
       start = end + 1
       end = chunk.indexOf(NEWLINE, start)
     }
-    if (start < chunk.length) this.#keep(chunk.subarray(start))
+    if (start < chunk.length) this.#bufferPart(chunk.subarray(start))
   }
 
   /** Ends the stream, and emits the last line if it has no trailing \n. */
@@ -44,7 +44,7 @@ export class LineSplitter {
     if (this.#partsBytes > 0) this.#flush()
   }
 
-  #keep(part: Buffer): void {
+  #bufferPart(part: Buffer): void {
     this.#partsBytes += part.length
     if (this.#partsBytes > this.#lineBytesMax) {
       throw new RangeError(
@@ -59,6 +59,6 @@ export class LineSplitter {
     const line = this.#parts.length === 1 && first !== undefined ? first : Buffer.concat(this.#parts, this.#partsBytes)
     this.#parts = []
     this.#partsBytes = 0
-    this.#take(line, 0, line.length)
+    this.#onLine(line, 0, line.length)
   }
 }

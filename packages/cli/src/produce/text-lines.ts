@@ -22,13 +22,13 @@ export class TextLines {
   readonly #splitter: LineSplitter
   readonly #decoding = textDecoding()
   #line = 0
-  #isWindows = false
+  #usesCrlf = false
   /** Each check runs until it has warned once, or has found that the input is binary. */
   #checksEncoding = true
   #checksLineEndings = true
   /** Lines in ASCII-only chunks need no encoding check. A line may have begun in the previous chunk. */
-  #isPlain = true
-  #wasPlain = true
+  #isAscii = true
+  #wasAscii = true
 
   constructor(options: TextLinesOptions) {
     this.#options = options
@@ -49,8 +49,8 @@ export class TextLines {
   }
 
   #pushText(text: Buffer): void {
-    this.#wasPlain = this.#isPlain
-    this.#isPlain = !this.#checksEncoding || (isAscii(text) && !text.includes(0))
+    this.#wasAscii = this.#isAscii
+    this.#isAscii = !this.#checksEncoding || (isAscii(text) && !text.includes(0))
     this.#splitter.push(text)
   }
 
@@ -58,16 +58,16 @@ export class TextLines {
     this.#line++
     const endsInReturn = end > start && bytes[end - 1] === CARRIAGE_RETURN
     if (this.#line === 1 && endsInReturn && !hasControls(bytes.subarray(start, end - 1))) {
-      this.#isWindows = true
+      this.#usesCrlf = true
       this.#options.notice('lines end in CRLF; the CR is removed unless --binary is given')
     }
     if (this.#line === 1 && hasCrLineEndings(bytes.subarray(start, end))) {
       this.#options.notice('line 1 contains carriage returns; if they are line endings, convert the input to LF')
     }
-    if (this.#checksEncoding && !(this.#isPlain && this.#wasPlain)) this.#checkEncoding(bytes.subarray(start, end))
-    if (endsInReturn && this.#checksLineEndings && !this.#isWindows)
+    if (this.#checksEncoding && !(this.#isAscii && this.#wasAscii)) this.#checkEncoding(bytes.subarray(start, end))
+    if (endsInReturn && this.#checksLineEndings && !this.#usesCrlf)
       this.#checkLineEnding(bytes.subarray(start, end - 1))
-    this.#options.take(bytes, start, this.#isWindows && endsInReturn ? end - 1 : end)
+    this.#options.take(bytes, start, this.#usesCrlf && endsInReturn ? end - 1 : end)
   }
 
   #checkEncoding(line: Buffer): void {

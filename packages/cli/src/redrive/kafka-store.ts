@@ -37,16 +37,16 @@ export class KafkaStore implements DeadLetterStore {
     if (topic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
       throw new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`, `topic ${name} does not exist`)
     check(`topic ${name}`, topic)
-    const denied = operations.find(operation => !isAuthorized(topic.topicAuthorizedOperations, operation))
-    if (denied === undefined) return { id: topic.topicId, partitionCount: topic.partitions.length }
-    const detail = `a redrive needs the ${denied.toLowerCase()} permission on it`
+    const deniedOperation = operations.find(operation => !isAuthorized(topic.topicAuthorizedOperations, operation))
+    if (deniedOperation === undefined) return { id: topic.topicId, partitionCount: topic.partitions.length }
+    const detail = `a redrive needs the ${deniedOperation.toLowerCase()} permission on it`
     throw new BrokerError(Errors.TOPIC_AUTHORIZATION_FAILED, `topic ${name}`, detail)
   }
 
   readonly offsets: Method<'offsets'> = async (topic, partitions, { timeMs = null } = {}) => {
     const list = (timestampMs: number, isCommitted = false): Promise<Map<number, number>> =>
       listOffsets(this.#cluster, topic, { partitions, timestampMs, isCommitted })
-    const [starts, stable, times] = [
+    const [starts, stableOffsets, times] = [
       await list(EARLIEST),
       await list(LATEST, true),
       timeMs === null ? null : await list(timeMs)
@@ -56,7 +56,7 @@ export class KafkaStore implements DeadLetterStore {
       const timestampOffset = times?.get(partition) ?? -1
       return {
         logStartOffset: starts.get(partition) ?? 0,
-        lastStableOffset: stable.get(partition) ?? 0,
+        lastStableOffset: stableOffsets.get(partition) ?? 0,
         highWatermark: ends.get(partition) ?? 0,
         timestampOffset: timestampOffset < 0 ? null : timestampOffset
       }

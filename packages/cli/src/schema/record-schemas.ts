@@ -15,11 +15,11 @@ export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 
 
 /** Prints each warning once. */
 export function warner(stderr: { line(text: string): void }): (text: string) => void {
-  const printed = new Set<string>()
+  const printedWarnings = new Set<string>()
   return text => {
-    if (printed.has(text) || printed.size > WARNINGS_MAX) return
-    printed.add(text)
-    stderr.line(`streambus: warning: ${printed.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
+    if (printedWarnings.has(text) || printedWarnings.size > WARNINGS_MAX) return
+    printedWarnings.add(text)
+    stderr.line(`streambus: warning: ${printedWarnings.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
   }
 }
 
@@ -30,7 +30,7 @@ export class ReadSchemas {
   /** Codecs by schema id. Null if the id has no usable schema. */
   readonly #codecs = new Map<number, RecordCodec | null>()
   /** The schema ids for which a decoding failure has been reported. */
-  readonly #failed = new Set<number>()
+  readonly #failedSchemaIds = new Set<number>()
 
   constructor(registry: SchemaRegistry, options: CodecOptions = {}) {
     this.#registry = registry
@@ -39,19 +39,19 @@ export class ReadSchemas {
 
   /** Fetches the schemas that these batches use and that are not cached yet. */
   async loadSchemas(batches: Buffer): Promise<void> {
-    const missing = new Set<number>()
-    const note = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missing.add(id))
+    const missingIds = new Set<number>()
+    const addIfMissing = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missingIds.add(id))
     try {
       walkRecords(batches, ({ key, value }) => {
-        note(idOf(key))
-        note(idOf(value))
+        addIfMissing(idOf(key))
+        addIfMissing(idOf(value))
         return true
       })
     } catch (error) {
       // The consumer reports the corrupt batch when it reaches it.
       if (!(error instanceof CorruptBatchError)) throw error
     }
-    for (const id of missing) this.#codecs.set(id, await this.#codecOf(id))
+    for (const id of missingIds) this.#codecs.set(id, await this.#codecOf(id))
   }
 
   decoded({ offset, timestamp, key, value, headers }: PrintableRecord): PrintableRecord {
@@ -59,10 +59,10 @@ export class ReadSchemas {
   }
 
   async #codecOf(id: number): Promise<RecordCodec | null> {
-    const found = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
-    if (found === null) return null
-    const { schemaType = 'AVRO', schema } = found
-    const references = await this.#registry.referenced(found)
+    const registeredSchema = await this.#registry.find<RegisteredSchema>(`/schemas/ids/${id}?subject=`)
+    if (registeredSchema === null) return null
+    const { schemaType = 'AVRO', schema } = registeredSchema
+    const references = await this.#registry.referenced(registeredSchema)
     const warn = (text: string): void => this.#options.warn?.(`schema ${id}: ${text}`)
     try {
       return recordCodec({ schemaType, schema, references }, { ...this.#options, warn })
@@ -80,8 +80,8 @@ export class ReadSchemas {
       return Buffer.from(codec.decode(bytes.subarray(ID_BYTES)))
     } catch (error) {
       const text = `offset ${offset} does not match schema ${id} (${(error as Error).message})`
-      if (!this.#failed.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
-      this.#failed.add(id)
+      if (!this.#failedSchemaIds.has(id)) this.#options.warn?.(`${text}; such records are printed undecoded`)
+      this.#failedSchemaIds.add(id)
       return bytes
     }
   }
@@ -93,12 +93,12 @@ export async function fieldEncoder(
   { topic, field }: { readonly topic: string; readonly field: 'key' | 'value' },
   options: CodecOptions
 ): Promise<(json: Buffer) => Buffer> {
-  const found = await registry.version(`${topic}-${field}`, 'latest')
-  const { id, schemaType = 'AVRO', schema } = found
+  const latestSchema = await registry.version(`${topic}-${field}`, 'latest')
+  const { id, schemaType = 'AVRO', schema } = latestSchema
   if (options.message !== undefined && schemaType !== 'PROTOBUF') {
     throw new InputError(`a message type applies only to Protobuf, but schema ${id} is ${schemaType}`)
   }
-  const codec = recordCodec({ schemaType, schema, references: await registry.referenced(found) }, options)
+  const codec = recordCodec({ schemaType, schema, references: await registry.referenced(latestSchema) }, options)
   const prefix = Buffer.alloc(ID_BYTES)
   prefix.writeInt32BE(id, 1)
   return json => {

@@ -8,7 +8,7 @@ export interface RegisteredSchema extends SchemaResponse {
   readonly subject: string
 }
 
-/** An environment variable, because other users can read command-line arguments. */
+/** The admin token comes from this environment variable, because other users can read command-line arguments. */
 const TOKEN = 'STREAMBUS_ADMIN_TOKEN'
 
 export function adminTokenHeader(env: Io['env']): Record<string, string> {
@@ -55,7 +55,7 @@ export class SchemaRegistry {
 
   /** The text of every referenced schema by reference name, with dependencies first. */
   async referenced(schema: RegisteredSchema): Promise<ReadonlyMap<string, string>> {
-    // Most commands need none of the codecs.
+    // Import the codecs lazily, because most commands do not need them.
     const { writtenSchema } = await import('@streambus/schema-registry/codec')
     return (await writtenSchema(schema, path => this.request(`${path}?deleted=true`))).references
   }

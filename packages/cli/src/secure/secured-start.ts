@@ -30,24 +30,24 @@ export async function securedStart(runOptions: RunOptions, io: Io): Promise<RunO
   const config = await load(runOptions)
   const directory = path.join(config.values['log.dirs'][0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
-  const secured = (): RunOptions => ({
+  const securedOptions = (): RunOptions => ({
     ...runOptions,
     flags: { ...runOptions.flags, ...secureSettings(config, files) }
   })
-  const mechanism = passwordLogin(await load(secured()))?.mechanism
+  const mechanism = passwordLogin(await load(securedOptions()))?.mechanism
   const fileOptions = { directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false, mechanism }
-  const made = await makeFiles(fileOptions)
-  // The settings depend on the files.
-  const result = await load(secured())
-  if (made.length > 0) printClientHints(result, files, io)
+  const createdFiles = await makeFiles(fileOptions)
+  // Load the configuration again, because the settings depend on the generated files.
+  const result = await load(securedOptions())
+  if (createdFiles.length > 0) printClientHints(result, files, io)
   if (result.schemaRegistryListener !== null && !result.values['schema.registry.login.required']) {
     io.stderr.line('Still unauthenticated: schema.registry.listener: set schema.registry.login.required=true')
   }
-  for (const open of openListeners(config)) io.stderr.line(`Still unauthenticated: ${open}`)
-  const lacking = lackingSuperUsers(result, files)
-  if (lacking.length > 0) {
+  for (const listener of openListeners(config)) io.stderr.line(`Still unauthenticated: ${listener}`)
+  const missingPrincipals = lackingSuperUsers(result, files)
+  if (missingPrincipals.length > 0) {
     io.stderr.line(
-      `super.users lacks ${lacking.join(' and ')}, so that principal has only the permissions that ACLs grant`
+      `super.users lacks ${missingPrincipals.join(' and ')}, so that principal has only the permissions that ACLs grant`
     )
   }
   if (!config.sources.has('ssl.keystore.location')) {
@@ -56,10 +56,10 @@ export async function securedStart(runOptions: RunOptions, io: Io): Promise<RunO
       io.stderr.line(`Clients will reject ${host}, because the certificate does not cover it: ${remedy}`)
     }
   }
-  return secured()
+  return securedOptions()
 }
 
-/** Prints only the logins that work with the operator's own settings. */
+/** Prints client examples, but only for the authentication methods that the operator's settings allow. */
 function printClientHints(config: Config, files: SecureFiles, io: Io): void {
   io.stderr.line(`TLS and SASL authentication are enabled; client credentials are in ${files.directory}:`)
   const [host = 'localhost'] = hostsOf(config)
@@ -70,12 +70,12 @@ function printClientHints(config: Config, files: SecureFiles, io: Io): void {
   const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, 'ADMIN')['ssl.client.auth']
   const takesPassword = hasRole && !(adminListener?.isTls && clientAuth === 'required')
   const scheme = adminListener?.isTls ? 'https' : 'http'
-  const reachable = {
+  const endpoints = {
     bootstrap: login && `${host}:${login.port}`,
     consoleUrl: adminListener && takesPassword ? `${scheme}://${host}:${adminListener.port}` : null,
     ...(login && { mechanism: login.mechanism })
   }
-  for (const line of clientHints(files, reachable)) io.stderr.line(`  ${line}`)
+  for (const line of clientHints(files, endpoints)) io.stderr.line(`  ${line}`)
   if (values['ssl.keystore.location'] !== files.broker) {
     io.stderr.line(`  clients need the CA of ssl.keystore.location: append it to ${files.authority}`)
   }
@@ -92,12 +92,12 @@ export interface ClientEndpoints {
 }
 
 /** Connection examples for a secured broker. They name the secret files instead of printing secrets. */
-export function clientHints(files: SecureFiles, reachable: ClientEndpoints): readonly string[] {
-  const { bootstrap, consoleUrl, mechanism = 'SCRAM-SHA-512' } = reachable
+export function clientHints(files: SecureFiles, endpoints: ClientEndpoints): readonly string[] {
+  const { bootstrap, consoleUrl, mechanism = 'SCRAM-SHA-512' } = endpoints
   const { authority, password, clientProperties, kcat } = files
-  const forBrowsers =
+  const browserHints =
     consoleUrl === null ? [] : [`browser      ${consoleUrl}, as ${ADMIN} with the password in ${password}`]
-  if (bootstrap === null) return forBrowsers
+  if (bootstrap === null) return browserHints
   return [
     `streambus    export STREAMBUS_COMMAND_CONFIG=${clientProperties}`,
     `kcat         kcat -b ${bootstrap} -F ${kcat} -L`,
@@ -106,6 +106,6 @@ export function clientHints(files: SecureFiles, reachable: ClientEndpoints): rea
     `             sasl: { mechanism: '${mechanism.toLowerCase()}', username: '${ADMIN}', password: readFileSync('${password}', 'utf8') }`,
     `confluent-kafka   'security.protocol': 'SASL_SSL', 'ssl.ca.location': '${authority}',`,
     `             'sasl.mechanism': '${mechanism}', 'sasl.username': '${ADMIN}', 'sasl.password': open('${password}').read()`,
-    ...forBrowsers
+    ...browserHints
   ]
 }

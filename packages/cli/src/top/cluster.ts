@@ -45,7 +45,7 @@ type Counter = 'messages_in' | 'bytes_in' | 'messages_out' | 'bytes_out'
 
 /** Never rejects. */
 export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget): Promise<ClusterSample> {
-  // Brokers report at once, but the response may wait for one that is missing.
+  // Take the time before the request: live brokers report at once, but a broker that is down can delay the response.
   const atMs = clock.monotonicMs()
   const [cluster, groups] = await Promise.all([
     getJson(address, '/api/v1/cluster', timeoutMs).catch(() => null),
@@ -59,10 +59,16 @@ export function clusterReadingOf(before: ClusterSample, after: ClusterSample): C
   if (after.brokers === null) return null
   const seconds = (after.atMs - before.atMs) / 1000
   const brokers = after.brokers.map(({ id, report }): BrokerReading => {
-    const earlier = before.brokers?.find(each => each.id === id)?.report
+    const previousReport = before.brokers?.find(each => each.id === id)?.report
     const rate = (counter: Counter): number | null => {
-      if (!report?.traffic || !earlier?.traffic || earlier.started_at !== report.started_at || seconds <= 0) return null
-      return (report.traffic[counter] - earlier.traffic[counter]) / seconds
+      if (
+        !report?.traffic ||
+        !previousReport?.traffic ||
+        previousReport.started_at !== report.started_at ||
+        seconds <= 0
+      )
+        return null
+      return (report.traffic[counter] - previousReport.traffic[counter]) / seconds
     }
     return {
       id,

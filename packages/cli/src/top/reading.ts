@@ -80,15 +80,15 @@ export function readingOf(
 ): Reading {
   const { after } = interval
   const cluster = samples === undefined ? null : clusterReadingOf(samples.before, samples.after)
-  const listed = samples?.after.groups ?? null
-  const down = cluster?.brokers.filter(({ isMissing }) => isMissing).map(({ id }) => id) ?? []
+  const groupListing = samples?.after.groups ?? null
+  const downBrokerIds = cluster?.brokers.filter(({ isMissing }) => isMissing).map(({ id }) => id) ?? []
   const id = after.scrape.get('streambus_broker_info')?.[0]?.labels['broker_id']
-  const busy = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'active')
-  const idle = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'idle')
+  const busyRate = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'active')
+  const idleRate = rate(interval, 'nodejs_eventloop_time_seconds_total', ({ state }) => state === 'idle')
   return {
     cluster,
-    missingBrokers: [...new Set([...down, ...(listed?.missingBrokers ?? [])])].sort((a, b) => a - b),
-    hasAllGroups: listed?.missingBrokers != null,
+    missingBrokers: [...new Set([...downBrokerIds, ...(groupListing?.missingBrokers ?? [])])].sort((a, b) => a - b),
+    hasAllGroups: groupListing?.missingBrokers != null,
     broker: {
       id: id === undefined ? null : Number(id),
       version: after.scrape.get('streambus_build_info')?.[0]?.labels['version'] ?? '?',
@@ -97,7 +97,8 @@ export function readingOf(
       activeRequests: gauge(after, 'streambus_broker_active_requests'),
       cpuCores: rate(interval, 'process_cpu_seconds_total'),
       memoryBytes: gauge(after, 'process_resident_memory_bytes'),
-      loopBusy: busy === null || idle === null || busy + idle === 0 ? null : busy / (busy + idle)
+      loopBusy:
+        busyRate === null || idleRate === null || busyRate + idleRate === 0 ? null : busyRate / (busyRate + idleRate)
     },
     produce: flowOf(interval, 'produced', 'produce'),
     consume: flowOf(interval, 'consumed', 'consume'),
@@ -109,24 +110,24 @@ export function readingOf(
       freeShare: freeShareOf(interval)
     },
     topics: topicsOf(interval),
-    groups: (listed?.groups.map(groupReadingOf) ?? groupsOf(interval)).sort(byLag)
+    groups: (groupListing?.groups.map(groupReadingOf) ?? groupsOf(interval)).sort(byLag)
   }
 }
 
 function freeShareOf({ after }: ScrapeInterval): number | null {
   const shares = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
-    const metricValue = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
+    const metricValue = (name: string): number => gauge(after, name, ({ log_dir: logDir }) => logDir === directory) ?? 0
     return metricValue('streambus_log_dir_free_bytes') / metricValue('streambus_log_dir_total_bytes')
   })
-  // An offline directory has no figures.
-  const known = shares.filter(Number.isFinite)
-  return known.length === 0 ? null : Math.min(...known)
+  // An offline log directory reports no sizes.
+  const validShares = shares.filter(Number.isFinite)
+  return validShares.length === 0 ? null : Math.min(...validShares)
 }
 
-function flowOf(interval: ScrapeInterval, done: string, verb: string): Flow {
+function flowOf(interval: ScrapeInterval, pastTense: string, verb: string): Flow {
   return {
-    messages: rate(interval, `streambus_messages_${done}_total`),
-    bytes: rate(interval, `streambus_bytes_${done}_total`),
+    messages: rate(interval, `streambus_messages_${pastTense}_total`),
+    bytes: rate(interval, `streambus_bytes_${pastTense}_total`),
     p50Seconds: quantile(interval, `streambus_${verb}_latency_seconds`, 0.5),
     p99Seconds: quantile(interval, `streambus_${verb}_latency_seconds`, 0.99)
   }

@@ -12,7 +12,7 @@ import { type Column, renderTable } from '../output/table.ts'
 import type { BrokerReading } from './cluster.ts'
 import type { Flow, GroupReading, Reading } from './reading.ts'
 
-/** Rows of each list. */
+/** The maximum number of rows in each list. */
 const ROWS_MAX = 8
 const NONE = '-'
 
@@ -35,7 +35,7 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
     { rows: topics.length, show: lines => list(TOPIC_COLUMNS, topics, { lines, columns }) },
     { rows: reading.groups.length, show: lines => list(GROUP_COLUMNS, reading.groups, { lines, columns }) }
   ]
-  const none = ['no requests', 'no topic traffic', 'no consumer groups']
+  const emptyNotices = ['no requests', 'no topic traffic', 'no consumer groups']
   // Each list also needs a blank line and a header line.
   const lines = distributeLines(
     lists.map(each => Math.min(each.rows, ROWS_MAX + 1)),
@@ -43,7 +43,7 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
   )
   return [
     ...head,
-    ...lists.flatMap((each, at) => ['', ...(each.rows === 0 ? [none[at] ?? ''] : each.show(lines[at] ?? 0))])
+    ...lists.flatMap((each, at) => ['', ...(each.rows === 0 ? [emptyNotices[at] ?? ''] : each.show(lines[at] ?? 0))])
   ]
 }
 
@@ -56,15 +56,15 @@ interface List {
 /**
  * Distributes the available lines round-robin among the lists that need more. Each non-empty list gets at least one.
  */
-function distributeLines(heights: readonly number[], available: number): number[] {
+function distributeLines(heights: readonly number[], availableLines: number): number[] {
   const shares = heights.map(lines => Math.min(lines, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
-  let left = Math.min(available, sum(heights)) - sum(shares)
-  while (left > 0) {
+  let remainingLines = Math.min(availableLines, sum(heights)) - sum(shares)
+  while (remainingLines > 0) {
     for (const [at, lines] of heights.entries()) {
-      if (left <= 0 || (shares[at] ?? 0) >= lines) continue
+      if (remainingLines <= 0 || (shares[at] ?? 0) >= lines) continue
       shares[at] = (shares[at] ?? 0) + 1
-      left--
+      remainingLines--
     }
   }
   return shares
@@ -164,9 +164,9 @@ function list<Row>(
   rows: readonly Row[],
   size: { readonly lines: number; readonly columns: number }
 ): string[] {
-  const shown = rows.length <= size.lines ? rows.length : size.lines - 1
-  const lines = renderTable(columns, rows.slice(0, shown), size.columns)
-  return shown === rows.length ? lines : [...lines, `… ${rows.length - shown} more`]
+  const visibleCount = rows.length <= size.lines ? rows.length : size.lines - 1
+  const lines = renderTable(columns, rows.slice(0, visibleCount), size.columns)
+  return visibleCount === rows.length ? lines : [...lines, `… ${rows.length - visibleCount} more`]
 }
 
 function facts(pairs: readonly (readonly [string, string])[]): string {

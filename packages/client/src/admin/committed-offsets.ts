@@ -24,7 +24,7 @@ const WHOLE_GROUP_VERSION = 2
 
 /** All committed offsets of the groups, including those of deleted topics. Empty for an unknown group. */
 export function fetchCommitted(cluster: ClusterClient, groupIds: readonly string[]): Promise<GroupOffsets[]> {
-  return fromCoordinators(cluster, groupIds, (connection, { keys: requested }) => fetchFrom(connection, requested))
+  return fromCoordinators(cluster, groupIds, (connection, { keys: ids }) => fetchFrom(connection, ids))
 }
 
 async function fetchFrom(connection: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
@@ -33,17 +33,17 @@ async function fetchFrom(connection: Connection, groupIds: readonly string[]): P
     throw new Error('the broker cannot list all offsets of a group (OffsetFetch v2, Kafka 0.10.2); use a newer broker')
   }
   if (version >= MANY_GROUPS_VERSION) {
-    const requested = groupIds.map(groupId => ({ groupId, topics: null }))
-    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: requested }, { version })
+    const groupRequests = groupIds.map(groupId => ({ groupId, topics: null }))
+    const { groups } = await connection.send(offsetFetchApi, { topics: [], groups: groupRequests }, { version })
     return groups.map(({ groupId, topics, errorCode }) => groupOffsets(groupId, topics, errorCode))
   }
-  const found: GroupOffsets[] = []
+  const results: GroupOffsets[] = []
   for (const groupId of groupIds) {
     const request = { groupId, topics: null, groups: [] }
     const { topics, errorCode } = await connection.send(offsetFetchApi, request, { version })
-    found.push(groupOffsets(groupId, topics, errorCode))
+    results.push(groupOffsets(groupId, topics, errorCode))
   }
-  return found
+  return results
 }
 
 function groupOffsets(groupId: string, topics: OffsetFetchResponse['topics'], errorCode: number): GroupOffsets {
@@ -78,8 +78,8 @@ export async function commitOffsets(
         if (errorCode === 0 || offset === undefined) return []
         const isJoined = errorCode === Errors.UNKNOWN_MEMBER_ID.code
         const detail = isJoined ? 'a member has joined in the meantime; stop it and retry' : null
-        const what = `group ${groupId}, partition ${partitionIndex} of ${name}`
-        const error = new BrokerError(errorByCode(errorCode), what, detail)
+        const subject = `group ${groupId}, partition ${partitionIndex} of ${name}`
+        const error = new BrokerError(errorByCode(errorCode), subject, detail)
         // Retrying the whole commit is safe, because it is idempotent.
         if (isJoined || error.retriable) throw error
         return [{ ...offset, error }]

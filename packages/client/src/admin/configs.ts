@@ -10,7 +10,7 @@ export interface ConfigResource {
 
 export interface ConfigEntry {
   readonly value: string | null
-  /** Whether the resource has this value of its own, rather than a default. */
+  /** Whether the value is a dynamic override on this resource, rather than a default. */
   readonly isOwn: boolean
 }
 
@@ -18,7 +18,7 @@ export type Configs = ReadonlyMap<string, ConfigEntry>
 
 const RESOURCE_TYPES = { topic: 2, group: 32 } as const
 /** DYNAMIC_TOPIC_CONFIG and DYNAMIC_GROUP_CONFIG. */
-const OWN_SOURCES = { topic: 1, group: 8 } as const
+const OVERRIDE_SOURCES = { topic: 1, group: 8 } as const
 const SET = 0
 
 /** All settings as this broker knows them. Throws BrokerError. */
@@ -27,11 +27,14 @@ export async function describeConfigs(connection: Connection, { type, name }: Co
   const [result] = (await connection.send(describeConfigsApi, { resources })).results
   check(`${type} ${name}`, result)
   return new Map(
-    result.configs.map(entry => [entry.name, { value: entry.value, isOwn: entry.configSource === OWN_SOURCES[type] }])
+    result.configs.map(entry => [
+      entry.name,
+      { value: entry.value, isOwn: entry.configSource === OVERRIDE_SOURCES[type] }
+    ])
   )
 }
 
-/** Leaves the other settings as they are. Throws BrokerError. */
+/** Sets the given values with IncrementalAlterConfigs, which keeps the other settings. Throws BrokerError. */
 export async function setConfigs(
   connection: Connection,
   { type, name }: ConfigResource,

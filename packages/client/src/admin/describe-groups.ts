@@ -55,16 +55,16 @@ type ConsumerResponse = ConsumerGroupDescribeResponse['groups'][number]
  * DescribeGroups reports such groups as dead. Retriable errors are retried; other errors are returned per group.
  */
 export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Described[]> {
-  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: requested }) => {
-    const consumer = await describeConsumer(connection, requested)
-    const found = consumer
+  return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: ids }) => {
+    const consumer = await describeConsumer(connection, ids)
+    const results = consumer
       .filter(({ errorCode }) => errorCode !== Errors.GROUP_ID_NOT_FOUND.code)
-      .map(response => describedOf(response, () => fromConsumer(response, nodeId)))
-    const known = new Set(found.map(({ groupId }) => groupId))
-    const rest = requested.filter(groupId => !known.has(groupId))
-    if (rest.length === 0) return found
-    const { groups } = await connection.send(describeGroupsApi, { groups: rest })
-    return [...found, ...groups.map(response => describedClassic(response, nodeId))]
+      .map(response => resultOf(response, () => fromConsumer(response, nodeId)))
+    const describedIds = new Set(results.map(({ groupId }) => groupId))
+    const remainingIds = ids.filter(groupId => !describedIds.has(groupId))
+    if (remainingIds.length === 0) return results
+    const { groups } = await connection.send(describeGroupsApi, { groups: remainingIds })
+    return [...results, ...groups.map(response => classicResult(response, nodeId))]
   })
 }
 
@@ -88,14 +88,14 @@ async function describeConsumer(
   return groups.filter(({ errorCode }) => errorCode !== Errors.UNSUPPORTED_VERSION.code)
 }
 
-function describedClassic(response: ClassicResponse, nodeId: number): Described {
+function classicResult(response: ClassicResponse, nodeId: number): Described {
   const { groupId, errorCode, groupState } = response
   const isUnknown = errorCode === Errors.GROUP_ID_NOT_FOUND.code || (errorCode === 0 && groupState === 'Dead')
   if (isUnknown) return { groupId, group: null, error: unknownGroup(groupId) }
-  return describedOf(response, () => fromClassic(response, nodeId))
+  return resultOf(response, () => fromClassic(response, nodeId))
 }
 
-function describedOf(
+function resultOf(
   { groupId, errorCode, errorMessage }: ClassicResponse | ConsumerResponse,
   group: () => GroupDescription
 ): Described {

@@ -55,14 +55,14 @@ export type Partitions = ReadonlyMap<string, readonly number[]>
 export class LogOffsets {
   readonly #byTopic = new Map<string, Map<number, number>>()
   /** Partitions that exist, but are offline or have an unreachable leader, as `topic-partition`. */
-  readonly #unavailable = new Set<string>()
+  readonly #unavailablePartitions = new Set<string>()
 
   markUnavailable(topic: string, partition: number): void {
-    this.#unavailable.add(`${topic}-${partition}`)
+    this.#unavailablePartitions.add(`${topic}-${partition}`)
   }
 
   isUnavailable(topic: string, partition: number): boolean {
-    return this.#unavailable.has(`${topic}-${partition}`)
+    return this.#unavailablePartitions.has(`${topic}-${partition}`)
   }
 
   set(topic: string, partition: number, offset: number): void {
@@ -82,49 +82,52 @@ export class LogOffsets {
  */
 export function logOffsets(
   cluster: ClusterClient,
-  requested: Partitions,
+  requestedPartitions: Partitions,
   timestampMs: number,
   missing?: MissingBrokers
 ): Promise<LogOffsets> {
   return cluster.retry(async () => {
-    const found = new LogOffsets()
-    if (requested.size === 0) return found
-    const { topics } = await cluster.metadata([...requested.keys()])
-    const partitions = topics.flatMap(({ name, partitions: all }) => {
-      const indexes = new Set(requested.get(name ?? ''))
-      return all.filter(each => indexes.has(each.partitionIndex)).map(each => ({ ...each, topic: name ?? '' }))
+    const offsets = new LogOffsets()
+    if (requestedPartitions.size === 0) return offsets
+    const { topics } = await cluster.metadata([...requestedPartitions.keys()])
+    const partitions = topics.flatMap(({ name, partitions: infos }) => {
+      const indexes = new Set(requestedPartitions.get(name ?? ''))
+      return infos.filter(each => indexes.has(each.partitionIndex)).map(each => ({ ...each, topic: name ?? '' }))
     })
-    for (const [leaderId, led] of Map.groupBy(partitions, each => each.leaderId)) {
-      const byTopic = [...Map.groupBy(led, each => each.topic)]
-      const indexes = new Map(byTopic.map(([topic, own]) => [topic, own.map(each => each.partitionIndex)]))
+    for (const [leaderId, leaderPartitions] of Map.groupBy(partitions, each => each.leaderId)) {
+      const byTopic = [...Map.groupBy(leaderPartitions, each => each.topic)]
+      const indexes = new Map(byTopic.map(([topic, infos]) => [topic, infos.map(each => each.partitionIndex)]))
       const list = () => send(cluster, leaderId, indexes, { timestampMs })
       if (leaderId < 0)
-        missing?.add(led.flatMap(each => (each.offlineReplicas.length > 0 ? each.offlineReplicas : each.replicaNodes)))
+        missing?.add(
+          leaderPartitions.flatMap(each => (each.offlineReplicas.length > 0 ? each.offlineReplicas : each.replicaNodes))
+        )
       const results = leaderId < 0 ? null : await (missing?.request(leaderId, list) ?? list())
-      if (results === null) for (const { topic, partitionIndex } of led) found.markUnavailable(topic, partitionIndex)
+      if (results === null)
+        for (const { topic, partitionIndex } of leaderPartitions) offsets.markUnavailable(topic, partitionIndex)
       for (const { topic, partition, errorCode, offset } of results ?? []) {
         // The topic was deleted between the two requests.
         if (errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) continue
         check(`partition ${partition} of ${topic}`, { errorCode })
-        found.set(topic, partition, offset)
+        offsets.set(topic, partition, offset)
       }
     }
-    return found
+    return offsets
   })
 }
 
-/** One request to one leader. */
+/** Sends one ListOffsets request to a leader. */
 async function send(
   cluster: ClusterClient,
   nodeId: number,
-  requested: Partitions,
+  requestedPartitions: Partitions,
   { timestampMs: timestamp, isCommitted = false }: { readonly timestampMs: number; readonly isCommitted?: boolean }
 ) {
   const connection = await cluster.node(nodeId)
   const { topics } = await connection.send(listOffsetsApi, {
     replicaId: -1,
     isolationLevel: isCommitted ? 1 : 0,
-    topics: [...requested].map(([name, indexes]) => ({
+    topics: [...requestedPartitions].map(([name, indexes]) => ({
       name,
       partitions: indexes.map(partitionIndex => ({ partitionIndex, timestamp }))
     }))

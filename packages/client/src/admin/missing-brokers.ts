@@ -13,7 +13,7 @@ export class MissingBrokers {
     for (const nodeId of nodeIds) this.#ids.add(nodeId)
   }
 
-  /** Null if the broker is unreachable, or was found missing before. Error responses are thrown. */
+  /** Calls `send`. Resolves with null if the broker is unreachable or already marked missing. Other errors throw. */
   async request<T>(nodeId: number, send: () => Promise<T>): Promise<T | null> {
     if (this.#ids.has(nodeId)) return null
     try {

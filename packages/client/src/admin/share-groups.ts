@@ -23,19 +23,19 @@ export interface ShareOffset {
   readonly lag: number | null
 }
 
-/** Omits the ids that are not share groups, which is all of them on a broker without any. Throws BrokerError. */
+/** Omits ids that are not share groups, and all ids if the broker does not support them. Throws BrokerError. */
 export function describeShareGroups(
   cluster: ClusterClient,
   groupIds: readonly string[]
 ): Promise<ShareGroupDescription[]> {
-  const absent: readonly number[] = [Errors.GROUP_ID_NOT_FOUND.code, Errors.UNSUPPORTED_VERSION.code]
+  const notFoundCodes: readonly number[] = [Errors.GROUP_ID_NOT_FOUND.code, Errors.UNSUPPORTED_VERSION.code]
   return fromCoordinators(cluster, groupIds, async (connection, { keys }) => {
     if (connection.versionOf(shareGroupDescribeApi) === null) return []
     const request = { groupIds: [...keys], includeAuthorizedOperations: false }
     const { groups } = await connection.send(shareGroupDescribeApi, request)
-    const found = groups.filter(({ errorCode }) => !absent.includes(errorCode))
-    for (const group of found) check(`share group ${group.groupId}`, group)
-    return found
+    const shareGroups = groups.filter(({ errorCode }) => !notFoundCodes.includes(errorCode))
+    for (const group of shareGroups) check(`share group ${group.groupId}`, group)
+    return shareGroups
   })
 }
 
@@ -48,8 +48,8 @@ export function fetchShareOffsets(cluster: ClusterClient, groupIds: readonly str
       check(`share group ${group.groupId}`, group)
       return group.topics.flatMap(({ topicName: topic, partitions }) =>
         partitions.map(({ partitionIndex: partition, startOffset, lag, errorCode }) => {
-          const known = (value: number): number | null => (errorCode !== 0 || value < 0 ? null : value)
-          return { groupId: group.groupId, topic, partition, startOffset: known(startOffset), lag: known(lag) }
+          const orNull = (value: number): number | null => (errorCode !== 0 || value < 0 ? null : value)
+          return { groupId: group.groupId, topic, partition, startOffset: orNull(startOffset), lag: orNull(lag) }
         })
       )
     })
@@ -65,9 +65,9 @@ export function alterShareOffsets(
   const byPartition = new Map(offsets.map(each => [`${each.topic} ${each.partition}`, each]))
   const topics = Array.from(
     Map.groupBy(offsets, ({ topic }) => topic),
-    ([topicName, all]) => ({
+    ([topicName, topicOffsets]) => ({
       topicName,
-      partitions: all.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: offset }))
+      partitions: topicOffsets.map(({ partition, offset }) => ({ partitionIndex: partition, startOffset: offset }))
     })
   )
   return fromCoordinators(cluster, [groupId], async connection => {
@@ -77,8 +77,8 @@ export function alterShareOffsets(
       partitions.flatMap(({ partitionIndex, errorCode, errorMessage }) => {
         const offset = byPartition.get(`${topicName} ${partitionIndex}`)
         if (errorCode === 0 || offset === undefined) return []
-        const what = `share group ${groupId}, partition ${partitionIndex} of ${topicName}`
-        const error = new BrokerError(errorByCode(errorCode), what, errorMessage)
+        const subject = `share group ${groupId}, partition ${partitionIndex} of ${topicName}`
+        const error = new BrokerError(errorByCode(errorCode), subject, errorMessage)
         if (error.retriable) throw error
         return [{ ...offset, error }]
       })

@@ -7,21 +7,21 @@ const UNITS: Readonly<Record<string, number>> = {
   d: 86_400_000,
   w: 604_800_000
 }
-const SHORT = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/
-const ISO = /^P(?=.)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
+const SHORT_DURATION = /^(?:\d+(?:\.\d+)?(?:ms|[smhdw]))+$/
+const ISO_DURATION = /^P(?=.)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/i
 
 /** A setting's time unit in milliseconds, by the suffix of its name. */
-const TIMES: readonly (readonly [ending: RegExp, unitMs: number, unit: string])[] = [
+const TIME_SUFFIXES: readonly (readonly [ending: RegExp, unitMs: number, unit: string])[] = [
   [/(^|\.)ms$/, 1, 'milliseconds'],
   [/\.seconds$/, 1000, 'seconds'],
   [/\.minutes$/, 60_000, 'minutes'],
   [/\.hours$/, 3_600_000, 'hours']
 ]
-const SIZE = /(^|\.)bytes$/
+const SIZE_SUFFIX = /(^|\.)bytes$/
 const NO_LIMIT = /^(?:unlimited|for ?ever|infinite)$/i
 /** Settings for which −1 means unlimited. */
-const LIMITS = /(^|\.)retention\.(?:ms|bytes)$/
-const WORDS: readonly (readonly [RegExp, string])[] = [
+const RETENTION_SETTING = /(^|\.)retention\.(?:ms|bytes)$/
+const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/milliseconds?|millis/g, 'ms'],
   [/seconds?|secs?/g, 's'],
   [/minutes?|mins?/g, 'm'],
@@ -33,13 +33,13 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
 /** Plain numbers and the values of other settings are passed through for the broker to validate. Throws RangeError. */
 export function settingInBaseUnit(name: string, text: string): string {
   const value = text.trim()
-  const time = TIMES.find(([ending]) => ending.test(name))
-  if ((time === undefined && !SIZE.test(name)) || value === '' || /^[+-]?\d+$/.test(value)) return text
-  if (NO_LIMIT.test(value) && LIMITS.test(name)) return '-1'
+  const time = TIME_SUFFIXES.find(([ending]) => ending.test(name))
+  if ((time === undefined && !SIZE_SUFFIX.test(name)) || value === '' || /^[+-]?\d+$/.test(value)) return text
+  if (NO_LIMIT.test(value) && RETENTION_SETTING.test(name)) return '-1'
   return String(time === undefined ? bytesOf(name, value) : timeOf(name, value, time))
 }
 
-function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIMES)[number]): number {
+function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIME_SUFFIXES)[number]): number {
   const ms = spelledDurationOf(text) ?? Number.NaN
   if (Number.isSafeInteger(ms / unitMs)) return ms / unitMs
   throw new RangeError(`${name} is '${text}'; expected a number of ${unit}, or a duration such as 90m, 12h or 3d`)
@@ -47,7 +47,7 @@ function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIMES)[num
 
 const PREFIXES = ['', 'k', 'm', 'g', 't', 'p']
 
-/** As in Kubernetes and on disks: GB and G count in thousands, GiB and Gi in 1024s. */
+/** Parses a size. As in Kubernetes, GB and G are powers of 1000, and GiB and Gi are powers of 1024. */
 function bytesOf(name: string, text: string): number {
   const [, amount = '', prefix = '', binary = ''] = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?(?:ytes?)?$/i.exec(text) ?? []
   const bytes = Number(amount) * (binary === '' ? 1000 : 1024) ** PREFIXES.indexOf(prefix.toLowerCase())
@@ -57,17 +57,17 @@ function bytesOf(name: string, text: string): number {
 
 /** Milliseconds from `90m`, `2h30m`, `7d` or ISO 8601 without years and months (`P1DT2H`); null for other text. */
 export function durationOf(text: string): number | null {
-  const durationMs = Math.round(SHORT.test(text) ? shortMs(text) : isoMs(text))
+  const durationMs = Math.round(SHORT_DURATION.test(text) ? shortMs(text) : isoMs(text))
   return Number.isSafeInteger(durationMs) && durationMs >= 1 ? durationMs : null
 }
 
 /** Like `durationOf`, also with spaces, capitals and unit words: `7 days`, `1h 30min`. */
 export function spelledDurationOf(text: string): number | null {
-  const short = WORDS.reduce((result, [word, letter]) => result.replace(word, letter), text.toLowerCase()).replace(
-    /\s+/g,
-    ''
-  )
-  return durationOf(short.startsWith('p') ? short.toUpperCase() : short)
+  const shortForm = UNIT_WORDS.reduce(
+    (result, [word, letter]) => result.replace(word, letter),
+    text.toLowerCase()
+  ).replace(/\s+/g, '')
+  return durationOf(shortForm.startsWith('p') ? shortForm.toUpperCase() : shortForm)
 }
 
 function shortMs(text: string): number {
@@ -76,8 +76,8 @@ function shortMs(text: string): number {
 }
 
 function isoMs(text: string): number {
-  const found = ISO.exec(text)
-  if (found === null) return Number.NaN
+  const match = ISO_DURATION.exec(text)
+  if (match === null) return Number.NaN
   const units = ['w', 'd', 'h', 'm', 's']
-  return units.reduce((total, unit, index) => total + Number(found[index + 1] ?? 0) * (UNITS[unit] ?? Number.NaN), 0)
+  return units.reduce((total, unit, index) => total + Number(match[index + 1] ?? 0) * (UNITS[unit] ?? Number.NaN), 0)
 }

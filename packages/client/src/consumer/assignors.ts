@@ -31,14 +31,14 @@ export function assign(
   members: readonly Subscriber[],
   counts: PartitionCounts
 ): Map<string, TopicPartitions[]> {
-  const sorted = members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
-  const assigned = new Map(sorted.map(({ memberId }) => [memberId, new Map<string, number[]>()]))
-  for (const [{ topic, partition }, memberId] of ASSIGNORS[name](sorted, counts)) {
-    const topics = assigned.get(memberId) as Map<string, number[]>
+  const sortedMembers = members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
+  const assignments = new Map(sortedMembers.map(({ memberId }) => [memberId, new Map<string, number[]>()]))
+  for (const [{ topic, partition }, memberId] of ASSIGNORS[name](sortedMembers, counts)) {
+    const topics = assignments.get(memberId) as Map<string, number[]>
     topics.set(topic, [...(topics.get(topic) ?? []), partition])
   }
   return new Map(
-    [...assigned].map(([memberId, topics]) => [
+    [...assignments].map(([memberId, topics]) => [
       memberId,
       [...topics].map(([topic, partitions]) => ({ topic, partitions: partitions.toSorted((a, b) => a - b) }))
     ])
@@ -62,12 +62,12 @@ function range(members: readonly Subscriber[], counts: PartitionCounts): Assignm
   return allPartitions(counts).flatMap(item => {
     const assignees = members.filter(member => isSubscribed(member, item.topic))
     const count = counts.get(item.topic) as number
-    const least = Math.floor(count / assignees.length)
-    const longer = count % assignees.length
-    const atLonger = item.partition < longer * (least + 1)
-    const index = atLonger
-      ? Math.floor(item.partition / (least + 1))
-      : longer + Math.floor((item.partition - longer * (least + 1)) / least)
+    const baseSize = Math.floor(count / assignees.length)
+    const remainder = count % assignees.length
+    const isInLongerRange = item.partition < remainder * (baseSize + 1)
+    const index = isInLongerRange
+      ? Math.floor(item.partition / (baseSize + 1))
+      : remainder + Math.floor((item.partition - remainder * (baseSize + 1)) / baseSize)
     const assignee = assignees[index]
     return assignee === undefined ? [] : [[item, assignee.memberId] as const]
   })
@@ -76,7 +76,7 @@ function range(members: readonly Subscriber[], counts: PartitionCounts): Assignm
 function roundRobin(members: readonly Subscriber[], counts: PartitionCounts): Assignment {
   let next = 0
   return allPartitions(counts).flatMap(item => {
-    for (let tried = 0; tried < members.length; tried++) {
+    for (let attempt = 0; attempt < members.length; attempt++) {
       const member = members[next++ % members.length] as Subscriber
       if (isSubscribed(member, item.topic)) return [[item, member.memberId] as const]
     }
@@ -90,10 +90,10 @@ function roundRobin(members: readonly Subscriber[], counts: PartitionCounts): As
  */
 function sticky(members: readonly Subscriber[], counts: PartitionCounts): Assignment {
   const owners = ownersOf(members)
-  const all = allPartitions(counts)
+  const partitions = allPartitions(counts)
   const loads = new Map(members.map(({ memberId }) => [memberId, 0]))
   const load = ({ memberId }: Subscriber): number => loads.get(memberId) as number
-  const least = (topic: string): Subscriber | undefined =>
+  const leastLoadedMember = (topic: string): Subscriber | undefined =>
     members
       .filter(member => isSubscribed(member, topic))
       .reduce<Subscriber | undefined>((best, member) => (best && load(best) <= load(member) ? best : member), undefined)
@@ -104,19 +104,19 @@ function sticky(members: readonly Subscriber[], counts: PartitionCounts): Assign
     loads.set(to.memberId, load(to) + 1)
     assignees.set(item, to)
   }
-  for (const item of all) {
+  for (const item of partitions) {
     const owner = owners.get(keyOf(item))
     if (owner !== undefined && isSubscribed(owner, item.topic)) move(item, owner)
   }
-  for (const item of all) {
-    const assignee = assignees.has(item) ? undefined : least(item.topic)
+  for (const item of partitions) {
+    const assignee = assignees.has(item) ? undefined : leastLoadedMember(item.topic)
     if (assignee !== undefined) move(item, assignee)
   }
   // Every move improves the balance, so the loop terminates.
   for (let hasMoved = true; hasMoved; ) {
     hasMoved = false
-    for (const item of all) {
-      const [from, to] = [assignees.get(item), least(item.topic)]
+    for (const item of partitions) {
+      const [from, to] = [assignees.get(item), leastLoadedMember(item.topic)]
       if (from === undefined || to === undefined || load(from) <= load(to) + 1) continue
       move(item, to)
       hasMoved = true
@@ -131,15 +131,15 @@ function sticky(members: readonly Subscriber[], counts: PartitionCounts): Assign
 /** If two members claim a partition, the newer generation wins; on a tie, neither owns it. */
 function ownersOf(members: readonly Subscriber[]): Map<string, Subscriber> {
   const owners = new Map<string, Subscriber>()
-  const contested = new Map<string, number>()
+  const tiedGenerations = new Map<string, number>()
   for (const member of members) {
     const { ownedPartitions, generationId } = member.subscription
     for (const { topic, partitions } of ownedPartitions) {
       for (const partition of partitions) {
         const key = keyOf({ topic, partition })
-        const known = owners.get(key)?.subscription.generationId ?? contested.get(key) ?? -2
-        if (generationId > known) owners.set(key, member)
-        else if (generationId === known && owners.delete(key)) contested.set(key, known)
+        const ownerGeneration = owners.get(key)?.subscription.generationId ?? tiedGenerations.get(key) ?? -2
+        if (generationId > ownerGeneration) owners.set(key, member)
+        else if (generationId === ownerGeneration && owners.delete(key)) tiedGenerations.set(key, ownerGeneration)
       }
     }
   }

@@ -33,12 +33,12 @@ export class CorruptPartitionsError extends Error {
   }
 }
 
-const LANE = 'fetch'
+const CONNECTION_NAME = 'fetch'
 
 export class Consumer {
   readonly #options: ConsumerOptions
   /** Partitions that were abandoned at a corrupt batch. */
-  readonly #corrupt = new Map<number, CorruptBatchError>()
+  readonly #corruptBatches = new Map<number, CorruptBatchError>()
   #failures = 0
   #lastSuccessMs: number
 
@@ -54,7 +54,7 @@ export class Consumer {
     for (;;) {
       try {
         await this.#readAll()
-        if (this.#corrupt.size > 0 && !isDone()) throw new CorruptPartitionsError(topic, this.#corrupt)
+        if (this.#corruptBatches.size > 0 && !isDone()) throw new CorruptPartitionsError(topic, this.#corruptBatches)
         return
       } catch (error) {
         if (isDone()) return
@@ -69,18 +69,18 @@ export class Consumer {
 
   async #readAll(): Promise<void> {
     const { cluster, topic, ranges, stopsAtEnd } = this.#options
-    const open = [...ranges]
-      .filter(([partition, { next, end }]) => !this.#corrupt.has(partition) && (!stopsAtEnd || next < end))
+    const activePartitions = [...ranges]
+      .filter(([partition, { next, end }]) => !this.#corruptBatches.has(partition) && (!stopsAtEnd || next < end))
       .map(([partition]) => partition)
-    const byLeader = await groupByLeader(cluster, topic, open)
+    const byLeader = await groupByLeader(cluster, topic, activePartitions)
     const { topicId } = await cluster.topic(topic)
     // An error in one fetcher, such as a leader change, stops all of them so that partitions are regrouped.
     let mustRegroup = false
     const reads = [...byLeader].map(async ([nodeId, partitions]) => {
-      const own = new Map(partitions.map(partition => [partition, ranges.get(partition) as Range]))
+      const leaderRanges = new Map(partitions.map(partition => [partition, ranges.get(partition) as Range]))
       try {
-        const connection = await cluster.node(nodeId, LANE)
-        const fetcher = new LeaderFetcher({ connection, topic, topicId, ranges: own, stopsAtEnd })
+        const connection = await cluster.node(nodeId, CONNECTION_NAME)
+        const fetcher = new LeaderFetcher({ connection, topic, topicId, ranges: leaderRanges, stopsAtEnd })
         await this.#readFrom(fetcher, () => mustRegroup)
       } catch (error) {
         mustRegroup = true
@@ -88,8 +88,8 @@ export class Consumer {
       }
     })
     const results = await Promise.allSettled(reads)
-    const failed = results.find(result => result.status === 'rejected')
-    if (failed !== undefined) throw failed.reason
+    const failure = results.find(result => result.status === 'rejected')
+    if (failure !== undefined) throw failure.reason
   }
 
   async #readFrom(fetcher: LeaderFetcher, mustStop: () => boolean): Promise<void> {
@@ -117,9 +117,9 @@ export class Consumer {
       if (backPressure !== null) await backPressure
     } catch (error) {
       if (!(error instanceof CorruptBatchError)) throw error
-      this.#corrupt.set(part.partition, error)
+      this.#corruptBatches.set(part.partition, error)
       // A bounded read finishes the other partitions first; an unbounded one would never report the error.
-      if (!stopsAtEnd) throw new CorruptPartitionsError(topic, this.#corrupt)
+      if (!stopsAtEnd) throw new CorruptPartitionsError(topic, this.#corruptBatches)
       fetcher.remove(part.partition)
     }
   }

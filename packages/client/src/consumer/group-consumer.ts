@@ -25,7 +25,7 @@ export interface GroupConsumerOptions extends Omit<ConsumerOptions, 'ranges' | '
   readonly notice: (text: string) => void
 }
 
-const COMMIT_MS = 5000
+const AUTO_COMMIT_INTERVAL_MS = 5000
 /** How long a blocked delivery may delay an interrupt. */
 const FLUSH_GRACE_MS = 1000
 /** Other members learn of a rebalance by heartbeat, and revoke their partitions only then. */
@@ -35,10 +35,10 @@ export class GroupConsumer {
   readonly #options: GroupConsumerOptions
   readonly #member: GroupMember
   /** Processed and committed offsets of the assigned partitions. */
-  readonly #processed = new Map<number, number>()
-  readonly #committed = new Map<number, number>()
+  readonly #processedOffsets = new Map<number, number>()
+  readonly #committedOffsets = new Map<number, number>()
   /** Resolved start offsets of partitions that had no committed offset. */
-  readonly #starts = new Map<number, number>()
+  readonly #startOffsets = new Map<number, number>()
   #ends: ReadonlyMap<number, Range> = new Map()
   #isRebalancing = false
   #wake: (() => void) | null = null
@@ -61,9 +61,9 @@ export class GroupConsumer {
     const { cluster, topic, partitions, start } = this.#options
     this.#ends = await resolveRanges(cluster, topic, { start: { kind: 'end' }, partitions })
     // Resolve the end before joining, so that records produced during the join are read.
-    if (start.kind === 'end') for (const [partition, { end }] of this.#ends) this.#starts.set(partition, end)
+    if (start.kind === 'end') for (const [partition, { end }] of this.#ends) this.#startOffsets.set(partition, end)
     try {
-      while (await this.#readOnce());
+      while (await this.#consumeGeneration());
     } finally {
       this.#commitTimer?.cancel()
       await this.#lastCommit()
@@ -72,15 +72,15 @@ export class GroupConsumer {
   }
 
   /** Consumes for one generation. Returns true if the member must rejoin. */
-  async #readOnce(): Promise<boolean> {
+  async #consumeGeneration(): Promise<boolean> {
     const { isDone, interrupted } = this.#options
     this.#isRebalancing = false
-    this.#processed.clear()
-    this.#committed.clear()
+    this.#processedOffsets.clear()
+    this.#committedOffsets.clear()
     const partitions = await Promise.race([this.#member.join(), interrupted])
     if (!partitions || isDone()) return false
     const ranges = await this.#rangesOf(partitions)
-    for (const [partition, { next }] of ranges) this.#processed.set(partition, next)
+    for (const [partition, { next }] of ranges) this.#processedOffsets.set(partition, next)
     this.#scheduleCommit()
     if (ranges.size === 0) await this.#waitForPartitions()
     else await this.#read(ranges)
@@ -98,10 +98,10 @@ export class GroupConsumer {
       isDone: () => isDone() || this.#isRebalancing,
       deliver: fetched => this.#deliver(deliver, fetched, ranges)
     })
-    const reading = consumer.run()
+    const consumerRun = consumer.run()
     // The consumer may reject after the race has settled, which must not be an unhandled rejection.
-    reading.catch(() => {})
-    await Promise.race([reading, interrupted.then(() => sleep(cluster.clock, FLUSH_GRACE_MS))])
+    consumerRun.catch(() => {})
+    await Promise.race([consumerRun, interrupted.then(() => sleep(cluster.clock, FLUSH_GRACE_MS))])
   }
 
   async #deliver(deliver: Deliver, fetched: Fetched, ranges: ReadonlyMap<number, Range>): Promise<void> {
@@ -109,17 +109,17 @@ export class GroupConsumer {
       await deliver(fetched)
     } finally {
       const { next } = ranges.get(fetched.partition) as Range
-      if (await this.#options.flush()) this.#processed.set(fetched.partition, next)
+      if (await this.#options.flush()) this.#processedOffsets.set(fetched.partition, next)
     }
   }
 
   async #waitForPartitions(): Promise<void> {
     const { stopsAtEnd, interrupted, cluster, notice, groupId } = this.#options
-    const changed = new Promise<void>(resolve => {
+    const rebalance = new Promise<void>(resolve => {
       this.#wake = resolve
     })
-    const ends = [changed, interrupted]
-    await Promise.race(stopsAtEnd ? [...ends, sleep(cluster.clock, REBALANCE_WAIT_MS)] : ends)
+    const wakeEvents = [rebalance, interrupted]
+    await Promise.race(stopsAtEnd ? [...wakeEvents, sleep(cluster.clock, REBALANCE_WAIT_MS)] : wakeEvents)
     if (stopsAtEnd && !this.#isRebalancing) notice(`all partitions are assigned to other members of group ${groupId}`)
   }
 
@@ -127,18 +127,20 @@ export class GroupConsumer {
     const { cluster, topic, groupId, start } = this.#options
     const [group] = await fetchCommitted(cluster, [groupId])
     for (const { topic: name, partition, offset } of group?.offsets ?? []) {
-      if (name === topic && partitions.includes(partition)) this.#committed.set(partition, offset)
+      if (name === topic && partitions.includes(partition)) this.#committedOffsets.set(partition, offset)
     }
-    const missing = partitions.filter(partition => !this.#committed.has(partition) && !this.#starts.has(partition))
-    if (missing.length > 0) {
-      const resolved = await resolveRanges(cluster, topic, { start, partitions: missing })
-      for (const [partition, { next }] of resolved) this.#starts.set(partition, next)
+    const unresolvedIds = partitions.filter(
+      partition => !this.#committedOffsets.has(partition) && !this.#startOffsets.has(partition)
+    )
+    if (unresolvedIds.length > 0) {
+      const startRanges = await resolveRanges(cluster, topic, { start, partitions: unresolvedIds })
+      for (const [partition, { next }] of startRanges) this.#startOffsets.set(partition, next)
     }
     const startOffsets = await listOffsets(cluster, topic, { partitions, timestampMs: EARLIEST })
     const endOffsets = await listOffsets(cluster, topic, { partitions, timestampMs: LATEST })
     return new Map(
       partitions.map(partition => {
-        const position = this.#committed.get(partition) ?? this.#starts.get(partition) ?? 0
+        const position = this.#committedOffsets.get(partition) ?? this.#startOffsets.get(partition) ?? 0
         const log = { first: startOffsets.get(partition) ?? 0, end: endOffsets.get(partition) ?? 0 }
         return [
           partition,
@@ -164,7 +166,7 @@ export class GroupConsumer {
 
   #scheduleCommit(): void {
     this.#commitTimer?.cancel()
-    this.#commitTimer = this.#options.cluster.clock.after(COMMIT_MS, () => void this.#autoCommit())
+    this.#commitTimer = this.#options.cluster.clock.after(AUTO_COMMIT_INTERVAL_MS, () => void this.#autoCommit())
   }
 
   async #autoCommit(): Promise<void> {
@@ -174,9 +176,11 @@ export class GroupConsumer {
   }
 
   async #commit(): Promise<void> {
-    const changed = new Map([...this.#processed].filter(([partition, next]) => this.#committed.get(partition) !== next))
-    if (!(await this.#member.commit(changed))) return
-    for (const [partition, next] of changed) this.#committed.set(partition, next)
+    const newOffsets = new Map(
+      [...this.#processedOffsets].filter(([partition, next]) => this.#committedOffsets.get(partition) !== next)
+    )
+    if (!(await this.#member.commit(newOffsets))) return
+    for (const [partition, next] of newOffsets) this.#committedOffsets.set(partition, next)
   }
 
   async #lastCommit(): Promise<void> {

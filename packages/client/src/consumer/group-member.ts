@@ -41,7 +41,7 @@ const JOIN_RESPONSE_MS = REBALANCE_TIMEOUT_MS + 10_000
 const COMMIT_VERSION_MAX = 9
 const LEAVE_MANY_VERSION = 3
 const PROTOCOL_TYPE = 'consumer'
-const LANE = 'group'
+const CONNECTION_NAME = 'group'
 
 /** Errors that require a rejoin; UNKNOWN_MEMBER_ID also resets the member id. */
 const REJOIN_ERRORS: ReadonlySet<number> = new Set([
@@ -54,9 +54,9 @@ export class GroupMember {
   readonly #options: GroupMemberOptions
   #memberId = ''
   #generationId = -1
-  #heartbeat: Timer | null = null
+  #heartbeatTimer: Timer | null = null
   #isLeaving = false
-  /** Null until it is looked up. */
+  /** The group coordinator's broker id; null until it is looked up. */
   #coordinatorId: number | null = null
 
   constructor(options: GroupMemberOptions) {
@@ -65,15 +65,15 @@ export class GroupMember {
 
   /** Resolves to this member's new assignment. Rejects with a fatal error. */
   async join(): Promise<number[]> {
-    this.#heartbeat?.cancel()
+    this.#heartbeatTimer?.cancel()
     for (;;) {
-      const joined = await this.#sendToCoordinator(connection => this.#join(connection))
-      const assignment = joined && (await this.#sendToCoordinator(connection => this.#sync(connection, joined)))
+      const joinResult = await this.#sendToCoordinator(connection => this.#join(connection))
+      const assignment = joinResult && (await this.#sendToCoordinator(connection => this.#sync(connection, joinResult)))
       if (!assignment) continue
       this.#scheduleHeartbeat()
       // An empty buffer is an empty assignment.
       const partitions = assignment.length === 0 ? [] : decodeAssignment(assignment).partitions
-      return partitions.flatMap(({ topic, partitions: own }) => (topic === this.#options.topic ? own : []))
+      return partitions.flatMap(({ topic, partitions: indexes }) => (topic === this.#options.topic ? indexes : []))
     }
   }
 
@@ -101,12 +101,12 @@ export class GroupMember {
   /** Leaves the group, so that it need not wait for the session timeout. Never rejects. */
   async leave(): Promise<void> {
     this.#isLeaving = true
-    this.#heartbeat?.cancel()
+    this.#heartbeatTimer?.cancel()
     if (this.#memberId === '') return
     const { groupId } = this.#options
     const memberId = this.#memberId
     try {
-      // A separate connection, because a JoinGroup may be pending on the other one.
+      // Use a separate connection, because a pending JoinGroup may block the main coordinator connection.
       const connection = await this.#connect('leave')
       const isBatched = connection.requireVersion(leaveGroupApi) >= LEAVE_MANY_VERSION
       const members = [{ memberId, groupInstanceId: null }]
@@ -116,17 +116,17 @@ export class GroupMember {
     }
   }
 
-  async #connect(lane: string): Promise<Connection> {
+  async #connect(connectionName: string): Promise<Connection> {
     const { cluster, groupId } = this.#options
     this.#coordinatorId ??= await findCoordinator(cluster, groupId)
-    return cluster.node(this.#coordinatorId, lane)
+    return cluster.node(this.#coordinatorId, connectionName)
   }
 
   #sendToCoordinator<T>(send: (connection: Connection) => Promise<T>): Promise<T> {
     const { cluster, retry } = this.#options
     return cluster.retry(async () => {
       try {
-        return await send(await this.#connect(LANE))
+        return await send(await this.#connect(CONNECTION_NAME))
       } catch (error) {
         this.#coordinatorId = null
         throw error
@@ -140,7 +140,7 @@ export class GroupMember {
     return { groupId, memberId: this.#memberId, generationId: generation, generationIdOrMemberEpoch: generation }
   }
 
-  /** Null means that the request must be repeated immediately. */
+  /** Sends JoinGroup. Resolves with null if the request must be repeated immediately. */
   async #join(connection: Connection): Promise<JoinGroupResponse | null> {
     const { groupId, topic } = this.#options
     const metadata = encodeSubscription({ version: 1, topics: [topic], ownedPartitions: [] })
@@ -176,8 +176,8 @@ export class GroupMember {
   }
 
   /** Null if the group has started another rebalance. */
-  async #sync(connection: Connection, joined: JoinGroupResponse): Promise<Buffer | null> {
-    const { generationId, memberId, protocolName, leader, skipAssignment } = joined
+  async #sync(connection: Connection, joinResponse: JoinGroupResponse): Promise<Buffer | null> {
+    const { generationId, memberId, protocolName, leader, skipAssignment } = joinResponse
     const isLeader = leader === memberId && !skipAssignment
     const response = await connection.send(
       syncGroupApi,
@@ -186,7 +186,7 @@ export class GroupMember {
         generationId,
         protocolType: PROTOCOL_TYPE,
         protocolName,
-        assignments: isLeader ? await this.#assign(joined) : []
+        assignments: isLeader ? await this.#assign(joinResponse) : []
       },
       { timeoutMs: JOIN_RESPONSE_MS }
     )
@@ -204,8 +204,8 @@ export class GroupMember {
       memberId,
       subscription: decodeSubscription(metadata)
     }))
-    const subscribed = new Set(subscribers.flatMap(({ subscription }) => subscription.topics))
-    const { topics } = await this.#options.cluster.metadata([...subscribed])
+    const subscribedTopics = new Set(subscribers.flatMap(({ subscription }) => subscription.topics))
+    const { topics } = await this.#options.cluster.metadata([...subscribedTopics])
     const counts = new Map(topics.map(({ name, partitions }) => [name ?? '', partitions.length]))
     return [...assign(protocolName as AssignorName, subscribers, counts)].map(([memberId, partitions]) => ({
       memberId,
@@ -216,13 +216,13 @@ export class GroupMember {
   /** Heartbeats run independently of fetching and processing. */
   #scheduleHeartbeat(): void {
     const generationId = this.#generationId
-    this.#heartbeat = this.#options.cluster.clock.after(HEARTBEAT_MS, () => void this.#sendHeartbeat(generationId))
+    this.#heartbeatTimer = this.#options.cluster.clock.after(HEARTBEAT_MS, () => void this.#sendHeartbeat(generationId))
   }
 
   async #sendHeartbeat(generationId: number): Promise<void> {
     const isStale = (): boolean => generationId !== this.#generationId || this.#isLeaving
     try {
-      const connection = await this.#connect(LANE)
+      const connection = await this.#connect(CONNECTION_NAME)
       const { errorCode } = await connection.send(heartbeatApi, this.#identity())
       if (errorCode === Errors.NOT_COORDINATOR.code) this.#coordinatorId = null
       if (!isStale() && REJOIN_ERRORS.has(errorCode)) {
@@ -239,7 +239,7 @@ export class GroupMember {
 
   #revokeAssignment(errorCode: number): false {
     if (errorCode === Errors.UNKNOWN_MEMBER_ID.code) this.#memberId = ''
-    this.#heartbeat?.cancel()
+    this.#heartbeatTimer?.cancel()
     this.#options.onRebalance()
     return false
   }

@@ -39,7 +39,7 @@ const ERROR_DETAILS: ReadonlyMap<number, string> = new Map([
 ])
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 const PARTITION_BYTES_MAX = 8 * 1024 * 1024
-const WAIT_MS = 500
+const FETCH_MAX_WAIT_MS = 500
 
 /** Tracks its own fetch positions, which run ahead of the delivered positions in `ranges`. */
 export class LeaderFetcher {
@@ -54,12 +54,12 @@ export class LeaderFetcher {
 
   /** The next result, possibly empty; null at the end. Throws BrokerError and WireError. */
   async next(): Promise<Result | null> {
-    const requested = this.#prefetch ?? this.#fetch()
-    if (requested === null) return null
-    const response = this.#handleResponse(await requested)
+    const pendingFetch = this.#prefetch ?? this.#fetch()
+    if (pendingFetch === null) return null
+    const response = this.#handleResponse(await pendingFetch)
     if (response.failure !== null) return response
     this.#prefetch = this.#fetch()
-    // The next call awaits it; until then a rejection must not count as unhandled.
+    // The next call awaits the prefetch; until then a rejection must not count as unhandled.
     this.#prefetch?.catch(() => {})
     return response
   }
@@ -79,7 +79,7 @@ export class LeaderFetcher {
     }
     if (partitions.length === 0) return null
     return connection.send(fetchApi, {
-      maxWaitMs: WAIT_MS,
+      maxWaitMs: FETCH_MAX_WAIT_MS,
       minBytes: 1,
       maxBytes: RESPONSE_BYTES_MAX,
       topics: [{ ...fetchTopic(connection, topic, topicId), partitions }],
@@ -95,16 +95,16 @@ export class LeaderFetcher {
       const position = this.#positions.get(partition.partitionIndex)
       if (position === undefined) continue
       if (partition.errorCode === 0) {
-        const found = this.#advance(partition, position)
-        if (found !== null) fetched.push(found)
+        const partitionData = this.#advance(partition, position)
+        if (partitionData !== null) fetched.push(partitionData)
       } else failure ??= this.#failureOf(partition, position)
     }
     return { fetched, failure }
   }
 
   #failureOf({ partitionIndex, errorCode }: PartitionResponse, position: number): BrokerError {
-    const what = `partition ${partitionIndex} of ${this.#options.topic} at offset ${position}`
-    return new BrokerError(errorByCode(errorCode), what, ERROR_DETAILS.get(errorCode))
+    const subject = `partition ${partitionIndex} of ${this.#options.topic} at offset ${position}`
+    return new BrokerError(errorByCode(errorCode), subject, ERROR_DETAILS.get(errorCode))
   }
 
   #advance({ partitionIndex, records, highWatermark }: PartitionResponse, position: number): Fetched | null {

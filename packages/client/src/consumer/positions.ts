@@ -28,15 +28,15 @@ export async function resolveRanges(
 ): Promise<Map<number, Range>> {
   const offsetsAt = (timestampMs: number): Promise<Map<number, number>> =>
     listOffsets(cluster, topic, { partitions, timestampMs })
-  const first = await offsetsAt(EARLIEST)
+  const logStarts = await offsetsAt(EARLIEST)
   const byTime = start.kind === 'time' ? await offsetsAt(start.timestampMs) : null
   // Look up the end last, so that records produced during the other lookups are read.
   const ends = await offsetsAt(LATEST)
   const ranges = new Map<number, Range>()
   for (const partition of partitions) {
-    const log = { first: first.get(partition) ?? 0, end: ends.get(partition) ?? 0 }
-    const found = byTime?.get(partition) ?? -1
-    const next = start.kind === 'time' ? (found < 0 ? log.end : found) : startOffset(start, log)
+    const log = { first: logStarts.get(partition) ?? 0, end: ends.get(partition) ?? 0 }
+    const timeOffset = byTime?.get(partition) ?? -1
+    const next = start.kind === 'time' ? (timeOffset < 0 ? log.end : timeOffset) : startOffset(start, log)
     if (next < log.first || next > log.end) {
       throw new StartOutOfRangeError(
         `offset ${next} is outside partition ${partition}, which has ${log.first} … ${log.end}`

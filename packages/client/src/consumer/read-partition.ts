@@ -27,7 +27,7 @@ interface PartitionRead {
 /** First version of Fetch that identifies topics by id (KIP-516). */
 const TOPIC_ID_VERSION = 13
 const FETCH_BYTES = 1 << 20
-/** For empty responses below the end offset, which a leader sends while it downloads a remote segment. */
+/** The retry policy for empty responses below the end offset, which a leader sends while downloading remote data. */
 const EMPTY_RETRY = { totalMs: 60_000, pauseMs: 1, pauseMsMax: 100 }
 /** A control record's key is a version and a type, 16 bits each. */
 const MARKER_TYPE_AT = 2
@@ -68,14 +68,14 @@ export async function fetchPartition(cluster: ClusterClient, read: PartitionRead
  * REQUEST_TIMED_OUT if the leader does not return the next batch within 60 s.
  */
 export async function readPartition(cluster: ClusterClient, read: PartitionRead): Promise<BatchRecord[]> {
-  const found: BatchRecord[] = []
+  const records: BatchRecord[] = []
   for (let { offset } = read; ; ) {
     const { response, nextOffset, isAtEnd } = await fetchNext(cluster, { ...read, offset })
     for (const batch of committedBatches(response)) {
       if (isControl(batch, 0)) continue
-      for (const record of readRecords(batch)) if (record.offset >= offset) found.push(record)
+      for (const record of readRecords(batch)) if (record.offset >= offset) records.push(record)
     }
-    if (isAtEnd) return found
+    if (isAtEnd) return records
     offset = nextOffset
   }
 }
@@ -95,9 +95,9 @@ async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
     const isAtEnd = nextOffset >= endOffset
     if (isAtEnd || nextOffset > read.offset) return { response, nextOffset, isAtEnd }
     if (clock.monotonicMs() >= deadlineMs) {
-      const what = `partition ${read.partition} of ${read.topic} at offset ${read.offset}`
+      const subject = `partition ${read.partition} of ${read.topic} at offset ${read.offset}`
       const detail = `the leader returns no records although the end offset is ${endOffset}`
-      throw new BrokerError(Errors.REQUEST_TIMED_OUT, what, detail)
+      throw new BrokerError(Errors.REQUEST_TIMED_OUT, subject, detail)
     }
     await sleep(clock, pauseMs(EMPTY_RETRY, attempt))
   }
@@ -109,15 +109,15 @@ export function committedBatches({
   abortedTransactions
 }: Pick<PartitionResponse, 'records' | 'abortedTransactions'>): Buffer[] {
   if (records === null) return []
-  const pending = (abortedTransactions ?? []).toSorted((a, b) => a.firstOffset - b.firstOffset)
+  const pendingAborts = (abortedTransactions ?? []).toSorted((a, b) => a.firstOffset - b.firstOffset)
   const abortedProducers = new Set<number>()
   const batches: Buffer[] = []
   walkBatches(records, (at, sizeBytes) => {
     const batch = records.subarray(at, at + sizeBytes)
     const producerId = readProducerId(batch, 0)
-    while (pending[0] !== undefined && pending[0].firstOffset <= readLastOffset(batch, 0)) {
-      abortedProducers.add(pending[0].producerId)
-      pending.shift()
+    while (pendingAborts[0] !== undefined && pendingAborts[0].firstOffset <= readLastOffset(batch, 0)) {
+      abortedProducers.add(pendingAborts[0].producerId)
+      pendingAborts.shift()
     }
     if (isAbortMarker(batch)) abortedProducers.delete(producerId)
     else if (!isTransactional(batch, 0) || !abortedProducers.has(producerId)) batches.push(batch)

@@ -16,7 +16,7 @@ import {
 /** Guards against decompression bombs. */
 const DECOMPRESSED_BYTES_MAX = 512 * 1024 * 1024
 
-const UNREADABLE = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge]
+const DECODE_ERRORS = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge]
 
 /** An unreadable batch. All records before it were visited. */
 export class CorruptBatchError extends Error {
@@ -48,7 +48,7 @@ export function walkRecords(batches: Buffer, visit: (record: RecordView) => bool
         return shouldContinue
       })
     } catch (error) {
-      const isUnreadable = UNREADABLE.some(kind => error instanceof kind)
+      const isUnreadable = DECODE_ERRORS.some(kind => error instanceof kind)
       throw isUnreadable ? corruptBatch(batches, at, (error as Error).message) : error
     }
     return shouldContinue

@@ -11,10 +11,10 @@ export class BatchQueue<Batch> {
   readonly #inFlightMax: number
   /** In order: batches in flight or acknowledged ahead of an earlier one, then those waiting. */
   readonly #batches: Batch[] = []
-  readonly #acked = new Set<Batch>()
+  readonly #ackedBatches = new Set<Batch>()
   /** The number of `#batches` sent since the last rewind. */
-  #sent = 0
-  #inFlight = 0
+  #sentCount = 0
+  #inFlightCount = 0
   #hasFailed = false
 
   constructor(inFlightMax: number) {
@@ -24,7 +24,7 @@ export class BatchQueue<Batch> {
 
   /** The number of unacknowledged batches. */
   get count(): number {
-    return this.#batches.length - this.#acked.size
+    return this.#batches.length - this.#ackedBatches.size
   }
 
   /** A request has failed, and `rewind` has not been called since. */
@@ -34,11 +34,11 @@ export class BatchQueue<Batch> {
 
   /** A request has failed and none is in flight, so the caller must call `rewind`. */
   get mustRewind(): boolean {
-    return this.#hasFailed && this.#inFlight === 0
+    return this.#hasFailed && this.#inFlightCount === 0
   }
 
   get hasNext(): boolean {
-    return !this.#hasFailed && this.#inFlight < this.#inFlightMax && this.#sent < this.#batches.length
+    return !this.#hasFailed && this.#inFlightCount < this.#inFlightMax && this.#sentCount < this.#batches.length
   }
 
   push(batch: Batch): void {
@@ -48,33 +48,33 @@ export class BatchQueue<Batch> {
   /** The batch to send now, or null. */
   next(): Batch | null {
     if (!this.hasNext) return null
-    const batch = this.#batches[this.#sent] as Batch
-    this.#sent++
-    this.#inFlight++
+    const batch = this.#batches[this.#sentCount] as Batch
+    this.#sentCount++
+    this.#inFlightCount++
     return batch
   }
 
   succeeded(batch: Batch): void {
-    this.#inFlight--
-    this.#acked.add(batch)
-    while (this.#batches.length > 0 && this.#acked.delete(this.#batches[0] as Batch)) {
+    this.#inFlightCount--
+    this.#ackedBatches.add(batch)
+    while (this.#batches.length > 0 && this.#ackedBatches.delete(this.#batches[0] as Batch)) {
       this.#batches.shift()
-      this.#sent--
+      this.#sentCount--
     }
   }
 
   failed(): void {
-    this.#inFlight--
+    this.#inFlightCount--
     this.#hasFailed = true
   }
 
   /** Queues all unacknowledged batches again. */
   rewind(): void {
     assert(this.mustRewind, 'only after a failure, with nothing in flight')
-    const left = this.#batches.filter(batch => !this.#acked.has(batch))
-    this.#batches.splice(0, this.#batches.length, ...left)
-    this.#acked.clear()
-    this.#sent = 0
+    const unackedBatches = this.#batches.filter(batch => !this.#ackedBatches.has(batch))
+    this.#batches.splice(0, this.#batches.length, ...unackedBatches)
+    this.#ackedBatches.clear()
+    this.#sentCount = 0
     this.#hasFailed = false
   }
 }

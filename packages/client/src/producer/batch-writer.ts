@@ -21,7 +21,7 @@ export interface RecordExtras {
 
 export interface BatchWriterOptions {
   readonly codec: CodecName
-  /** Null: without idempotence. */
+  /** The producer id and epoch; null if the producer is not idempotent. */
   readonly identity: ProducerId | null
   /** Added to every record. */
   readonly headers: readonly Header[]
@@ -29,7 +29,7 @@ export interface BatchWriterOptions {
 }
 
 /** Sequence numbers wrap at 2^31. */
-const SEQUENCES = 2 ** 31
+const SEQUENCE_MODULUS = 2 ** 31
 /** Lengths, deltas and attributes of a record take at most this much beside key, value and headers. */
 const RECORD_OVERHEAD_BYTES = 32
 
@@ -56,14 +56,15 @@ export class BatchWriter {
 
   /** An upper bound for `sizeBytes` after `append`. */
   sizeWith(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): number {
-    const ownBytes = extras === undefined ? 0 : sizeOf(extras.headers)
-    return this.#builder.sizeInBytes + this.#overheadBytes + ownBytes + (value?.length ?? 0) + (key?.length ?? 0)
+    const headerBytes = extras === undefined ? 0 : sizeOf(extras.headers)
+    return this.#builder.sizeInBytes + this.#overheadBytes + headerBytes + (value?.length ?? 0) + (key?.length ?? 0)
   }
 
-  /** Copies the buffers. */
+  /** Adds a record to the open batch, copying its buffers. */
   append(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): void {
-    const { headers: common, clock } = this.#options
-    const headers = extras === undefined || extras.headers.length === 0 ? common : [...common, ...extras.headers]
+    const { headers: baseHeaders, clock } = this.#options
+    const headers =
+      extras === undefined || extras.headers.length === 0 ? baseHeaders : [...baseHeaders, ...extras.headers]
     this.#builder.append({ key, value, headers, timestamp: extras?.timestamp ?? clock.wallMs() })
   }
 
@@ -74,7 +75,7 @@ export class BatchWriter {
     const bytes = this.#builder.build(
       identity === null ? { codec } : { codec, ...identity, baseSequence: this.#nextSequence }
     )
-    this.#nextSequence = (this.#nextSequence + recordCount) % SEQUENCES
+    this.#nextSequence = (this.#nextSequence + recordCount) % SEQUENCE_MODULUS
     this.#builder.reset()
     return { bytes, recordCount, sizeBytes: bytes.length }
   }

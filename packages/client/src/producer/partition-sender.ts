@@ -125,10 +125,10 @@ export class PartitionSender {
     if (errorCode === 0) return response.baseOffset
     // The batch was written, but its first response was lost.
     if (errorCode === Errors.DUPLICATE_SEQUENCE_NUMBER.code) return -1
-    const what = `partition ${partition} of ${topic} rejected ${batch.recordCount} records, ${batch.sizeBytes} bytes`
+    const subject = `partition ${partition} of ${topic} rejected ${batch.recordCount} records, ${batch.sizeBytes} bytes`
     const detail = response.errorMessage ?? response.recordErrors[0]?.batchIndexErrorMessage
     const isTooLarge = errorCode === Errors.MESSAGE_TOO_LARGE.code
-    throw new BrokerError(errorByCode(errorCode), what, isTooLarge ? tooLarge(batch) : detail)
+    throw new BrokerError(errorByCode(errorCode), subject, isTooLarge ? tooLargeMessage(batch) : detail)
   }
 
   #succeed(batch: SealedBatch, baseOffset: number): void {
@@ -158,8 +158,8 @@ export class PartitionSender {
     const { clock } = cluster
     onRetry(error, this.#failures)
     // Shorten the last backoff, so that the final attempt happens at the deadline.
-    const leftMs = Math.max(1, this.#lastSuccessMs + retryTimeoutMs - clock.monotonicMs())
-    await sleep(clock, Math.min(leftMs, pauseMs(BACKOFF, this.#failures++)))
+    const remainingMs = Math.max(1, this.#lastSuccessMs + retryTimeoutMs - clock.monotonicMs())
+    await sleep(clock, Math.min(remainingMs, pauseMs(BACKOFF, this.#failures++)))
     cluster.forget()
   }
 
@@ -170,6 +170,6 @@ export class PartitionSender {
   }
 }
 
-function tooLarge({ recordCount }: SealedBatch): string {
+function tooLargeMessage({ recordCount }: SealedBatch): string {
   return `the ${recordCount === 1 ? 'record' : 'batch'} is larger than the topic allows`
 }

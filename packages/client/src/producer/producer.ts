@@ -74,9 +74,9 @@ export class Producer {
   #unackedBytes = 0
   #openRecords = 0
   #ackedRecords = 0
-  #linger: Timer | null = null
-  #deadline: Timer | null = null
-  #fatal: { readonly error: unknown } | null = null
+  #lingerTimer: Timer | null = null
+  #shutdownTimer: Timer | null = null
+  #fatalFailure: { readonly error: unknown } | null = null
   #wake: PromiseWithResolvers<void> | null = null
 
   private constructor(settings: Settings) {
@@ -110,9 +110,11 @@ export class Producer {
   append(key: Buffer | null, value: Buffer | null, extras?: RecordExtras): void {
     this.#throwIfFatal()
     const { partitionCount, batchBytes } = this.#options
-    const explicit = this.#explicitPartition(extras)
-    const isSticky = explicit === null && key === null
-    const partition = isSticky ? this.#currentPartition : (explicit ?? partitionForKey(key as Buffer, partitionCount))
+    const fixedPartition = this.#explicitPartition(extras)
+    const isSticky = fixedPartition === null && key === null
+    const partition = isSticky
+      ? this.#currentPartition
+      : (fixedPartition ?? partitionForKey(key as Buffer, partitionCount))
     const writer = this.#writerOf(partition)
     // Two records that each fit the limit must not form a batch that exceeds it.
     if (writer.recordCount > 0 && writer.sizeWith(key, value, extras) > batchBytes) this.#seal(partition, writer)
@@ -121,35 +123,35 @@ export class Producer {
     if (writer.sizeBytes >= batchBytes) {
       this.#seal(partition, writer)
       if (isSticky) this.#currentPartition = (partition + 1) % partitionCount
-    } else this.#linger ??= this.#options.cluster.clock.after(this.#options.lingerMs, () => this.#sealAll())
+    } else this.#lingerTimer ??= this.#options.cluster.clock.after(this.#options.lingerMs, () => this.#sealAll())
   }
 
   /** Resolves when the producer is no longer full. Rejects with its fatal error. */
   async drained(): Promise<void> {
-    while (this.isFull && this.#fatal === null) await this.#nextProgress()
+    while (this.isFull && this.#fatalFailure === null) await this.#nextProgress()
     this.#throwIfFatal()
   }
 
   /** Sends all open batches and waits for their acknowledgements. Rejects with the producer's fatal error. */
   async flush(): Promise<void> {
     this.#sealAll()
-    while (this.#unackedBytes > 0 && this.#fatal === null) await this.#nextProgress()
-    this.#deadline?.cancel()
+    while (this.#unackedBytes > 0 && this.#fatalFailure === null) await this.#nextProgress()
+    this.#shutdownTimer?.cancel()
     this.#throwIfFatal()
   }
 
   /** Disables retries, and fails the producer if batches are still unacknowledged a few seconds later. */
   beginShutdown(): void {
-    if (this.#deadline !== null) return
-    this.#deadline = this.#options.cluster.clock.after(SHUTDOWN_TIMEOUT_MS, () => {
+    if (this.#shutdownTimer !== null) return
+    this.#shutdownTimer = this.#options.cluster.clock.after(SHUTDOWN_TIMEOUT_MS, () => {
       if (this.#unackedBytes > 0) this.#fail(new Error(`no response within ${SHUTDOWN_TIMEOUT_MS} ms`))
     })
     for (const sender of this.#senders.values()) sender.disableRetries()
   }
 
   #explicitPartition(extras: RecordExtras | undefined): number | null {
-    const { partition: fixed, partitionCount, topic } = this.#options
-    const partition = fixed ?? extras?.partition ?? null
+    const { partition: fixedPartition, partitionCount, topic } = this.#options
+    const partition = fixedPartition ?? extras?.partition ?? null
     if (partition === null || partition < partitionCount) return partition
     throw new RangeError(
       `partition ${partition} does not exist; topic ${topic} has partitions 0 … ${partitionCount - 1}`
@@ -162,12 +164,12 @@ export class Producer {
   }
 
   #throwIfFatal(): void {
-    if (this.#fatal !== null) throw this.#fatal.error
+    if (this.#fatalFailure !== null) throw this.#fatalFailure.error
   }
 
   #writerOf(partition: number): BatchWriter {
-    const known = this.#writers.get(partition)
-    if (known !== undefined) return known
+    const existingWriter = this.#writers.get(partition)
+    if (existingWriter !== undefined) return existingWriter
     const { codec, identity, headers, cluster } = this.#options
     const writer = new BatchWriter({ codec, identity, headers, clock: cluster.clock })
     this.#writers.set(partition, writer)
@@ -175,8 +177,8 @@ export class Producer {
   }
 
   #sealAll(): void {
-    this.#linger?.cancel()
-    this.#linger = null
+    this.#lingerTimer?.cancel()
+    this.#lingerTimer = null
     if (this.#openRecords === 0) return
     for (const [partition, writer] of this.#writers) if (writer.recordCount > 0) this.#seal(partition, writer)
   }
@@ -189,28 +191,28 @@ export class Producer {
   }
 
   #senderOf(partition: number): PartitionSender {
-    const known = this.#senders.get(partition)
-    if (known !== undefined) return known
+    const existingSender = this.#senders.get(partition)
+    if (existingSender !== undefined) return existingSender
     const sender = new PartitionSender({
       ...this.#options,
       partition,
-      onDone: (batch, baseOffset) => this.#done(partition, batch, baseOffset),
+      onDone: (batch, baseOffset) => this.#onBatchAcked(partition, batch, baseOffset),
       onFatal: error => this.#fail(error)
     })
     this.#senders.set(partition, sender)
-    if (this.#deadline !== null) sender.disableRetries()
+    if (this.#shutdownTimer !== null) sender.disableRetries()
     return sender
   }
 
   #fail(error: unknown): void {
-    this.#fatal ??= { error }
+    this.#fatalFailure ??= { error }
     for (const sender of this.#senders.values()) sender.stop()
-    this.#deadline?.cancel()
-    this.#linger?.cancel()
+    this.#shutdownTimer?.cancel()
+    this.#lingerTimer?.cancel()
     this.#wakeUp()
   }
 
-  #done(partition: number, batch: SealedBatch, baseOffset: number): void {
+  #onBatchAcked(partition: number, batch: SealedBatch, baseOffset: number): void {
     this.#unackedBytes -= batch.sizeBytes
     this.#ackedRecords += batch.recordCount
     const total = this.#totals.get(partition) ?? { records: 0, firstOffset: -1, lastOffset: -1 }

@@ -28,7 +28,7 @@ export class TransactionalProducer {
   /** Next sequence number, by `topic-partition`. */
   readonly #sequences = new Map<string, number>()
   /** Partitions in the open transaction, as `topic-partition`. */
-  readonly #added = new Set<string>()
+  readonly #addedPartitions = new Set<string>()
 
   private constructor(cluster: ClusterClient, transactionalId: string, id: ProducerId) {
     this.id = id
@@ -49,12 +49,12 @@ export class TransactionalProducer {
   /** Writes the records as one batch with acks=all. */
   async send(topic: string, partition: number, records: readonly RecordInput[]): Promise<void> {
     const key = `${topic}-${partition}`
-    if (!this.#added.has(key)) await this.#addPartition(topic, partition)
-    this.#added.add(key)
+    if (!this.#addedPartitions.has(key)) await this.#addPartition(topic, partition)
+    this.#addedPartitions.add(key)
     await this.produce(topic, partition, records)
   }
 
-  /** Like `send`, but never adds the partition, so the broker rejects it outside of a transaction. */
+  /** Like `send`, but without AddPartitionsToTxn: the broker rejects a partition that is not in the transaction. */
   async produce(topic: string, partition: number, records: readonly RecordInput[]): Promise<void> {
     const key = `${topic}-${partition}`
     const baseSequence = this.#sequences.get(key) ?? 0
@@ -97,7 +97,7 @@ export class TransactionalProducer {
   async #end(committed: boolean): Promise<void> {
     const request = { ...this.#identity, committed }
     await this.#toCoordinator(connection => connection.send(endTxnApi, request, { version: VERSIONS.end }))
-    this.#added.clear()
+    this.#addedPartitions.clear()
   }
 
   #addPartition(topic: string, partition: number): Promise<void> {

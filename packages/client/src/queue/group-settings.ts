@@ -46,13 +46,13 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
 }
 
 /** Whether the broker has the setting, and the queue may replace its current value. */
-export function shouldApply({ name, option }: GroupSetting, current: Configs): boolean {
-  const entry = current.get(name)
+export function shouldApply({ name, option }: GroupSetting, currentConfigs: Configs): boolean {
+  const entry = currentConfigs.get(name)
   if (entry === undefined) return false
   if (option !== null || !entry.isOwn) return true
-  // A queue stores a long backoff as the maximum too, so such a maximum follows the backoff.
+  // A backoff above the default maximum is also stored as the maximum, so that maximum must change with the backoff.
   const isLong = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
-  return isLong && entry.value === current.get(BACKOFF_SETTING)?.value
+  return isLong && entry.value === currentConfigs.get(BACKOFF_SETTING)?.value
 }
 
 /** Whether the value turns a feature off, which is also how a broker without the feature behaves. */

@@ -16,7 +16,7 @@ export interface JobRunnerOptions<Data> {
   readonly codec: Codec<Data>
   readonly handler: Handler<Data>
   readonly concurrency: number
-  /** Null is the default, which depends on the broker. */
+  /** The maximum number of prefetched jobs. Null selects the default, which depends on the broker. */
   readonly prefetch: number | null
   /** The callbacks must not throw. */
   readonly onCompleted: (job: Job<Data>) => void
@@ -29,7 +29,7 @@ const PREFETCH = 256
 const STALL_MS = 1000
 /** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
 const REDELIVERY_PAUSE_MS = 1000
-/** A slot yields to the event loop this often, so that synchronous handlers do not hold up renewals. */
+/** Each job loop yields to the event loop this often, so that synchronous handlers do not delay lock renewals. */
 const SLICE_MS = 10
 const NO_BYTES = Buffer.alloc(0)
 
@@ -37,10 +37,10 @@ export class JobRunner<Data> {
   readonly #options: JobRunnerOptions<Data>
   readonly #prefetch: Prefetch
   /** Prefetched deliveries and the times of their arrival, oldest first. */
-  readonly #waiting = new Map<Delivery, number>()
-  readonly #running = new Map<Delivery, RunningJob<Data>>()
+  readonly #waitingDeliveries = new Map<Delivery, number>()
+  readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
   /** Running jobs whose lost lock has been reported. */
-  readonly #lost = new WeakSet<Delivery>()
+  readonly #lostDeliveries = new WeakSet<Delivery>()
   #slots = 0
   #mayPrefetch = false
   #pausedUntilMs = Number.NEGATIVE_INFINITY
@@ -68,19 +68,19 @@ export class JobRunner<Data> {
     const hasSlot = this.#slots < concurrency
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
-    // A crash costs each waiting job an attempt, so only a first attempt may wait.
+    // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
     const shouldRelease = this.#state === 'draining' || (isRedelivery && !hasSlot)
     if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
-    this.#waiting.set(delivery, nowMs)
+    this.#waitingDeliveries.set(delivery, nowMs)
     if (hasSlot) void this.#runSlot()
   }
 
   lose(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
-    if (this.#waiting.has(delivery)) return this.#releaseUnstarted(delivery)
-    const job = this.#running.get(delivery)
+    if (this.#waitingDeliveries.has(delivery)) return this.#releaseUnstarted(delivery)
+    const job = this.#runningJobs.get(delivery)
     if (job === undefined) return
-    this.#lost.add(delivery)
+    this.#lostDeliveries.add(delivery)
     RunningJob.abort(job, error)
     this.#options.onError(error)
   }
@@ -100,8 +100,8 @@ export class JobRunner<Data> {
   abort(reason: Error): void {
     this.#state = 'aborted'
     this.#timer.cancel()
-    for (const delivery of this.#waiting.keys()) this.#releaseUnstarted(delivery)
-    for (const job of this.#running.values()) RunningJob.abort(job, reason)
+    for (const delivery of this.#waitingDeliveries.keys()) this.#releaseUnstarted(delivery)
+    for (const job of this.#runningJobs.values()) RunningJob.abort(job, reason)
   }
 
   async #runSlot(): Promise<void> {
@@ -109,13 +109,13 @@ export class JobRunner<Data> {
     this.#slots++
     let yieldedMs = clock.monotonicMs()
     // The iterator also sees later entries, and skips those that other slots have taken.
-    for (const delivery of this.#waiting.keys()) {
-      this.#waiting.delete(delivery)
+    for (const delivery of this.#waitingDeliveries.keys()) {
+      this.#waitingDeliveries.delete(delivery)
       const startedMs = clock.monotonicMs()
       await this.#run(delivery)
       const nowMs = clock.monotonicMs()
       this.#prefetch.record(nowMs - startedMs)
-      if (nowMs - yieldedMs < SLICE_MS || this.#waiting.size === 0) continue
+      if (nowMs - yieldedMs < SLICE_MS || this.#waitingDeliveries.size === 0) continue
       await new Promise<void>(resolve => (clock.nextTurn === undefined ? resolve() : clock.nextTurn(resolve)))
       yieldedMs = clock.monotonicMs()
     }
@@ -127,14 +127,14 @@ export class JobRunner<Data> {
     if (job === null) return this.#acknowledge(delivery, 'reject', null)
     const { handler, onFailed } = this.#options
     let outcome: Outcome = 'accept'
-    this.#running.set(delivery, job)
+    this.#runningJobs.set(delivery, job)
     try {
       await handler(job)
     } catch (error) {
       outcome = error instanceof RejectError ? 'reject' : 'release'
       onFailed(job, error)
     }
-    this.#running.delete(delivery)
+    this.#runningJobs.delete(delivery)
     this.#acknowledge(delivery, outcome, job)
   }
 
@@ -153,25 +153,25 @@ export class JobRunner<Data> {
     void delivery.acknowledge(outcome).then(result => {
       if (result.isConfirmed) {
         if (outcome === 'accept' && job !== null) this.#options.onCompleted(job)
-      } else if (!this.#lost.has(delivery)) this.#options.onError(result.error)
+      } else if (!this.#lostDeliveries.has(delivery)) this.#options.onError(result.error)
     })
   }
 
   #checkStall(): void {
     const { clock } = this.#options
     this.#timer = clock.after(STALL_MS, () => this.#checkStall())
-    const [oldestMs] = this.#waiting.values()
+    const [oldestMs] = this.#waitingDeliveries.values()
     if (oldestMs === undefined || clock.monotonicMs() - oldestMs < STALL_MS) return
     this.#prefetch.reset()
     this.#releaseWaiting()
   }
 
   #releaseWaiting(): void {
-    for (const delivery of this.#waiting.keys()) if (delivery.canGiveBack) this.#releaseUnstarted(delivery)
+    for (const delivery of this.#waitingDeliveries.keys()) if (delivery.canGiveBack) this.#releaseUnstarted(delivery)
   }
 
   #releaseUnstarted(delivery: Delivery): void {
-    this.#waiting.delete(delivery)
+    this.#waitingDeliveries.delete(delivery)
     void delivery.acknowledge('unstarted')
   }
 }
@@ -180,7 +180,7 @@ export class JobRunner<Data> {
 export class Prefetch {
   readonly #concurrency: number
   readonly #max: number
-  #finished = 0
+  #finishedCount = 0
   #meanMs = 0
 
   constructor(concurrency: number, max: number) {
@@ -188,20 +188,22 @@ export class Prefetch {
     this.#max = max
   }
 
-  /** Never more than the jobs that the estimate is based on, so a new worker starts without prefetching. */
+  /** The number of jobs to prefetch. It never exceeds the number measured, so a new worker does not prefetch. */
   get count(): number {
-    const soon = Math.floor((this.#concurrency * PREFETCH_HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON))
-    return Math.min(this.#max, this.#finished, soon)
+    const expectedStarts = Math.floor(
+      (this.#concurrency * PREFETCH_HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON)
+    )
+    return Math.min(this.#max, this.#finishedCount, expectedStarts)
   }
 
   record(durationMs: number): void {
-    this.#finished++
-    this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finished)
+    this.#finishedCount++
+    this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finishedCount)
   }
 
-  /** Called when prefetched jobs wait behind long ones, which the mean would show only once those finish. */
+  /** Discards the estimate when prefetched jobs wait behind slow jobs, which the mean reflects only once they end. */
   reset(): void {
-    this.#finished = 0
+    this.#finishedCount = 0
     this.#meanMs = 0
   }
 }

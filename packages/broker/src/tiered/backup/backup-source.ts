@@ -12,7 +12,7 @@ import type { Stores } from '../stores.ts'
 import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
 import { Pin } from './pin.ts'
 
-/** The longest delay that a cut causes for a commit, even if the controller dies. */
+/** Limits how long taking a restore point may pause transaction commits, even if the controller crashes. */
 export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
 /** The longest wait of `awaitPacking`, which must be shorter than the RPC timeout. */
 const POLL_MS = 3_000
@@ -26,7 +26,7 @@ export interface EndQuery {
   readonly leaderEpoch: number
   /** The first offset that the object store lacks. Retention must keep the records from here on. */
   readonly keptOffset: number
-  /** The leader epoch in which the backed-up offset ranges last matched the log; −1: there are none. */
+  /** The leader epoch in which the backed-up offset ranges last matched the log; −1 if nothing is backed up. */
   readonly lastEpoch: number
   /** The producers whose commit markers are not replicated here yet. */
   readonly committingProducerIds: readonly number[]
@@ -40,13 +40,13 @@ export interface PartitionEnd {
   readonly endOffset: number
   /** The high watermark. */
   readonly committedOffset: number
-  /** Where `lastEpoch` ends in this log; −1: unknown. */
+  /** The end offset of `lastEpoch` in this log; −1 if unknown. */
   readonly lastEpochEndOffset: number
   readonly purgedOffset: number
-  /** The end of the last lost range; 0: there is none. */
+  /** The end of the last offset range that the log has lost; 0 if there is none. */
   readonly lostOffset: number
   readonly sizeBytes: number
-  /** Those of `committingProducerIds` whose marker is not in the log. Undefined: none. */
+  /** The ids in `committingProducerIds` whose commit marker is not in the log. Undefined if there are none. */
   readonly unmarkedProducerIds?: readonly number[] | undefined
 }
 
@@ -60,7 +60,7 @@ export interface BackupSourceOptions {
 export class BackupSource implements BackupRpcs {
   readonly #options: BackupSourceOptions
   /** The latest upload round. Only one runs at a time, which bounds the memory. */
-  #packing: { readonly id: string; readonly result: Promise<readonly PackedRange[]> } | null = null
+  #latestRound: { readonly id: string; readonly result: Promise<readonly PackedRange[]> } | null = null
 
   constructor(options: BackupSourceOptions) {
     this.#options = options
@@ -73,10 +73,12 @@ export class BackupSource implements BackupRpcs {
     const result = await transactions.hold.begin(attemptId, CUT_HOLD)
     if (result === 'held' && transactions.loadedShards().length !== shards.length) {
       transactions.hold.release(attemptId)
-      throw retriable('a transaction coordinator was loaded or unloaded')
+      throw retriableError('a transaction coordinator was loaded or unloaded')
     }
     if (result === 'held') return { shards, pendingCommits: transactions.markers.pendingCommits }
-    throw retriable(result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits')
+    throw retriableError(
+      result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits'
+    )
   }
 
   /** Resumes transaction commits. Returns false if the pause had already expired. */
@@ -88,27 +90,28 @@ export class BackupSource implements BackupRpcs {
 
   /** Starts an upload round that writes at most the objects `keys`. The first key identifies the round. */
   readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
-    const earlier = this.#packing?.result.catch(() => {}) ?? Promise.resolve()
-    const result = earlier.then(() => this.#pack({ attemptId, storeId, keys }, ranges))
-    // The controller may be gone before it requests the result.
+    const previousRound = this.#latestRound?.result.catch(() => {}) ?? Promise.resolve()
+    const result = previousRound.then(() => this.#uploadRound({ attemptId, storeId, keys }, ranges))
+    // Avoid an unhandled rejection: the controller may fail before it requests the result.
     result.catch(() => {})
-    this.#packing = { id: keys[0] ?? '', result }
+    this.#latestRound = { id: keys[0] ?? '', result }
     return true
   }
 
   /** Resolves with the result of an upload round, or with null if the round is still running. */
   readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
-    if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
-    return (await waitAtMost(this.#options.clock, POLL_MS, this.#packing.result)) ?? null
+    if (this.#latestRound?.id !== id)
+      throw retriableError('the upload was interrupted by a restart or another controller')
+    return (await waitAtMost(this.#options.clock, POLL_MS, this.#latestRound.result)) ?? null
   }
 
-  async #pack(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {
+  async #uploadRound(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {
     try {
       const { store, storeId } = await this.#options.stores.own()
       if (storeId !== round.storeId) throw new Error(`${store.url} is not the active controller's store`)
       return await writePacks({ ...this.#options, ...round, store }, ranges)
     } catch (error) {
-      throw retriable((error as Error).message)
+      throw retriableError((error as Error).message)
     }
   }
 
@@ -117,14 +120,14 @@ export class BackupSource implements BackupRpcs {
     for (const query of queries) {
       const end = this.#pin(attemptId, query)
       if (typeof end === 'string')
-        throw retriable(`${this.#options.partitions.nameOf(query.topicId) ?? query.topicId}-${query.index} ${end}`)
+        throw retriableError(`${this.#options.partitions.nameOf(query.topicId) ?? query.topicId}-${query.index} ${end}`)
       ends.push(end)
       yield
     }
     return ends
   }
 
-  /** Pins one partition and returns its offsets, or an error message. */
+  /** Protects one partition from retention and compaction, and returns its offsets or an error message. */
   #pin(attemptId: string, query: EndQuery): PartitionEnd | string {
     const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
     const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
@@ -134,8 +137,8 @@ export class BackupSource implements BackupRpcs {
       return 'has a new leader whose high watermark has not caught up'
     const { log } = replica
     try {
-      // The hold keeps these producers from opening another transaction, so an open one is the committed one.
-      const unmarked = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
+      // While commits are paused, these producers cannot begin another transaction, so an open one is being committed.
+      const unmarkedIds = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
       replica.pinForBackup(new Pin(attemptId, replica, keptOffset))
       return {
@@ -148,7 +151,7 @@ export class BackupSource implements BackupRpcs {
         purgedOffset,
         lostOffset: log.lostRanges.at(-1)?.untilOffset ?? 0,
         sizeBytes: log.sizeBytes,
-        ...(unmarked.length > 0 && { unmarkedProducerIds: unmarked })
+        ...(unmarkedIds.length > 0 && { unmarkedProducerIds: unmarkedIds })
       }
     } catch (error) {
       if (!isUnreadable(error)) throw error
@@ -157,6 +160,6 @@ export class BackupSource implements BackupRpcs {
   }
 }
 
-function retriable(message: string): CoordinatorError {
+function retriableError(message: string): CoordinatorError {
   return new CoordinatorError('REQUEST_TIMED_OUT', message)
 }

@@ -1,4 +1,4 @@
-// Deletes expired cuts, and then the segments and packs that nothing needs any more.
+// Deletes expired cuts (restore points), then the unreferenced remote segments and packs (backup data objects).
 //
 // Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
 // active controller stays garbage, so the deletion is harmless however late it arrives.
@@ -22,13 +22,13 @@ import type { CutCatalog } from './cut-catalog.ts'
 import type { Cutter } from './cutter.ts'
 import { isInRuns } from './segment-runs.ts'
 
-/** How long a term without a cut of its own waits for the last PUT of a cut by its predecessor. */
+/** How long a new controller that has stored no restore point yet waits for a late PUT by the previous controller. */
 export const GRACE_MS = 3 * 60_000
 const KEYS_PER_DELETE = 1_000
 const SLICE_MS = 5
 /** The delay until the next listing, per listed object. One list request returns 1,000 keys. */
 const LISTING_MS_PER_OBJECT = 30
-/** All cuts of this last period are kept, and the first cut of each earlier one. */
+/** Restore points younger than this are all kept. Older ones are thinned to one per period of this length. */
 const CUT_THINNING_MS = 15 * 60_000
 
 export class Collector {
@@ -54,18 +54,18 @@ export class Collector {
     const catalog = this.#catalog
     await this.#segments.refresh()
     if (this.#packListings.isDue) await this.#listPacks()
-    // Decide this before listing the cuts, so that the listing includes a previous controller's late PUT.
+    // Decide this before listing the restore points, so that the listing includes a previous controller's late PUT.
     const mayDelete = catalog.hasOwnCut || clock.monotonicMs() >= this.#graceUntilMs
-    const late = await catalog.refresh()
-    const corrupt = await catalog.readAll()
+    const lateKeys = await catalog.refresh()
+    const corruptKeys = await catalog.readAll()
     if (!mayDelete) return
-    const expired = [...late, ...((await this.#expireAll()) ?? this.#expiredKeys(corrupt))]
-    await this.#delete(new Map(expired.map(key => [key, 0])), key => catalog.remove([key]))
-    const unknown = corrupt.find(key => !expired.includes(key))
-    if (unknown !== undefined)
+    const expiredKeys = [...lateKeys, ...((await this.#expireAll()) ?? this.#expiredKeys(corruptKeys))]
+    await this.#delete(new Map(expiredKeys.map(key => [key, 0])), key => catalog.remove([key]))
+    const retainedCorruptKey = corruptKeys.find(key => !expiredKeys.includes(key))
+    if (retainedCorruptKey !== undefined)
       throw new StoreError(
         'corrupt',
-        `${unknown} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
+        `${retainedCorruptKey} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
       )
     const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
     await this.#delete(segments, key => this.#segments.sizes.delete(key))
@@ -73,12 +73,13 @@ export class Collector {
     await this.#delete(packs, key => catalog.packDeleted(key))
   }
 
-  /** Resolves with the keys of all cuts if the backup is off and the newest has expired, and otherwise with null. */
+  /** Resolves with the keys of all restore points if backup is disabled and the newest has expired; else null. */
   async #expireAll(): Promise<string[] | null> {
     const { keys, newestAgeMs } = this.#catalog
     const settings = this.#term.settings()
-    const isOver = settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
-    if (!isOver || !this.#cutter.reset()) return null
+    const isBackupExpired =
+      settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
+    if (!isBackupExpired || !this.#cutter.reset()) return null
     const { controller, image, storeId } = this.#term
     const { lastCutMs, isCutExpired = false } = image.remote.store ?? {}
     if (lastCutMs === undefined || isCutExpired) return keys
@@ -87,50 +88,51 @@ export class Collector {
     return keys
   }
 
-  #expiredKeys(corrupt: readonly string[]): string[] {
+  #expiredKeys(corruptKeys: readonly string[]): string[] {
     const { cuts, newestAgeMs } = this.#catalog
     const settings = this.#term.settings()
     const retentionMs = settings['remote.backup.retention.ms']
     const intervalMs = settings['remote.backup.interval.ms']
-    const newestReadable = cuts.findLast(({ key }) => !corrupt.includes(key))
+    const newestReadable = cuts.findLast(({ key }) => !corruptKeys.includes(key))
     const expired = expiredCuts(cuts, { retentionMs, intervalMs, newestAgeMs })
     return expired.filter(cut => cut !== newestReadable).map(({ key }) => key)
   }
 
-  /** Finds orphans, and the packs that the next cut needs and the store has lost or truncated. */
+  /** Lists the backup data objects, to find orphans and required objects that are missing or truncated. */
   async #listPacks(): Promise<void> {
     const { clock, store, probe } = this.#term
-    const unseen = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
+    const missingPacks = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
     let count = 0
     for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
       count++
-      if (sizeBytes >= (unseen.get(key)?.endPosition ?? 0)) unseen.delete(key)
+      if (sizeBytes >= (missingPacks.get(key)?.endPosition ?? 0)) missingPacks.delete(key)
       if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
     }
     this.#packListings.listed(count)
-    for (const key of unseen.keys()) this.#cutter.markPackLost(key)
-    const [first] = unseen.keys()
-    if (first === undefined) return
+    for (const key of missingPacks.keys()) this.#cutter.markPackLost(key)
+    const [firstKey] = missingPacks.keys()
+    if (firstKey === undefined) return
     const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
-    const what = `${unseen.size} packs, such as ${first}, are missing or truncated in ${store.url}`
-    probe.collectFailed(new StoreError('not-found', `${what}: ${effect}. Check the bucket's lifecycle rules`))
+    const problem = `${missingPacks.size} packs, such as ${firstKey}, are missing or truncated in ${store.url}`
+    probe.collectFailed(new StoreError('not-found', `${problem}: ${effect}. Check the bucket's lifecycle rules`))
   }
 
   *#garbageSegments(): Generator<void, Map<string, number>> {
     const garbage = new Map<string, number>()
     for (const [key, sizeBytes] of this.#segments.sizes) {
       const segment = this.#segments.unreferenced(key)
-      const inProgress = this.#cutter.segments
+      const pendingSegments = this.#cutter.segments
       const isNeeded =
         segment === null ||
-        (!segment.isOrphan && (this.#catalog.needsSegment(segment) || (inProgress && isInRuns(inProgress, segment))))
+        (!segment.isOrphan &&
+          (this.#catalog.needsSegment(segment) || (pendingSegments && isInRuns(pendingSegments, segment))))
       if (!isNeeded) garbage.set(key, sizeBytes)
       yield
     }
     return garbage
   }
 
-  /** A pack moves from an upload to the next cut's extents to a cut, and is looked for in this order. */
+  /** Checks references in the order that an object gains them: upload, next restore point, stored restore point. */
   *#garbagePacks(): Generator<void, Map<string, number>> {
     const garbage = new Map(this.#catalog.packSizes)
     for (const key of this.#cutter.uploading) garbage.delete(key)
@@ -144,9 +146,9 @@ export class Collector {
 
   async #delete(sizes: ReadonlyMap<string, number>, onDeleted: (key: string) => void): Promise<void> {
     const { store, probe, confirm } = this.#term
-    const all = [...sizes.keys()]
-    for (let at = 0; at < all.length; at += KEYS_PER_DELETE) {
-      const keys = all.slice(at, at + KEYS_PER_DELETE)
+    const allKeys = [...sizes.keys()]
+    for (let at = 0; at < allKeys.length; at += KEYS_PER_DELETE) {
+      const keys = allKeys.slice(at, at + KEYS_PER_DELETE)
       await confirm()
       await store.delete(keys)
       for (const key of keys) onDeleted(key)
@@ -181,44 +183,45 @@ class UnlistedSegments {
     for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
       count++
       const segment = parseSegmentKey(key)
-      if (segment !== null && this.#listedFor(segment)?.nonce !== segment.nonce) this.sizes.set(key, sizeBytes)
+      if (segment !== null && this.#committedSegmentFor(segment)?.nonce !== segment.nonce)
+        this.sizes.set(key, sizeBytes)
     }
     this.#listings.listed(count)
   }
 
   /**
-   * Null unless the metadata can never list this object again. `isOrphan`: it never did, because another upload was
-   * committed with its sequence.
+   * Returns the segment if the metadata can never reference its object again, and otherwise null. `isOrphan` means that
+   * the metadata never referenced the object, because another upload was committed with the same sequence.
    */
   unreferenced(key: string): (Segment & { readonly isOrphan: boolean }) | null {
     const { image } = this.#term
     const segment = parseSegmentKey(key) as Segment
-    const listed = this.#listedFor(segment)
-    if (listed?.nonce === segment.nonce) {
+    const committedSegment = this.#committedSegmentFor(segment)
+    if (committedSegment?.nonce === segment.nonce) {
       this.sizes.delete(key)
       return null
     }
     const sequence = image.remote.logOf(segment.topicId, segment.index)?.sequence ?? 0
-    const isDead = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
-    return isDead ? { ...segment, isOrphan: listed !== undefined } : null
+    const isUnreferenced = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
+    return isUnreferenced ? { ...segment, isOrphan: committedSegment !== undefined } : null
   }
 
-  /** The listed segment that has the same base offset and sequence. */
-  #listedFor({ topicId, index, baseOffset, sequence }: Segment): RemoteSegment | undefined {
+  /** The segment in the metadata that has the same base offset and sequence. */
+  #committedSegmentFor({ topicId, index, baseOffset, sequence }: Segment): RemoteSegment | undefined {
     const segments = this.#term.image.remote.logOf(topicId, index)?.segments ?? []
-    const found = segments[segmentIndexAt(segments, baseOffset)]
-    return found?.baseOffset === baseOffset && found.sequence === sequence ? found : undefined
+    const segment = segments[segmentIndexAt(segments, baseOffset)]
+    return segment?.baseOffset === baseOffset && segment.sequence === sequence ? segment : undefined
   }
 
   *#findDropped(): Generator<void, void> {
     const { remote } = this.#term.image
-    const earlier = this.#logs
+    const previousLogs = this.#logs
     this.#logs = [...remote.all()]
-    for (const { topicId, index, log } of earlier) {
+    for (const { topicId, index, log } of previousLogs) {
       if (remote.logOf(topicId, index) === log) continue
       for (const { baseOffset, sequence, nonce, sizeBytes, indexBytes, origin } of log.segments) {
         const segment = { topicId, index, baseOffset, sequence, nonce }
-        if (origin === undefined && this.#listedFor(segment) === undefined)
+        if (origin === undefined && this.#committedSegmentFor(segment) === undefined)
           this.sizes.set(segmentKey(segment, segment), sizeBytes + indexBytes)
       }
       yield
@@ -251,9 +254,9 @@ export interface CutRetention {
 }
 
 /**
- * Returns the cuts older than the retention time, and most of those older than 15 minutes. `cuts` is ordered oldest
- * first. The newest is always kept. A cut's age is the sum of the gaps up to the newest, and a long gap counts only in
- * part, so neither a jump of the wall clock nor a long outage expires the history at once.
+ * Returns the restore points older than the retention time, and most of those older than 15 minutes. `cuts` is sorted
+ * oldest first, and the newest is always kept. Age is the sum of the gaps up to the newest restore point, and each gap
+ * is capped, so neither a wall-clock jump nor a long outage expires the whole history at once.
  */
 export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {
   const { retentionMs, intervalMs, newestAgeMs } = retention

@@ -15,7 +15,7 @@ import { Cutter, UploadsBehindError } from './cutter.ts'
 import { checkLeaders } from './read-ends.ts'
 
 const TICK_MS = 500
-/** The first delay after a failed attempt. It doubles, because each attempt holds commits. */
+/** The initial backoff after a failed attempt. It doubles, because each attempt pauses transaction commits. */
 const RETRY_MS = 500
 const RETRY_MS_MAX = 20_000
 /** Attempts fail during every startup and failover, so failures are reported only after this time. */
@@ -67,7 +67,7 @@ export class ContinuousBackup {
     }
   }
 
-  /** Runs the cuts and the collector. Resolves when the controller's term ends; the two loops may stop later. */
+  /** Starts the backup and garbage collection loops. Resolves when the controller's term ends; they may stop later. */
   async #runTerm(term: ControllerTerm): Promise<void> {
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter(term, catalog)
@@ -101,9 +101,9 @@ export class ContinuousBackup {
 
   async #collect(term: ControllerTerm, collector: Collector): Promise<void> {
     const { clock, probe, stores, settings } = this.#options
-    const afterTasks = (count: number): number =>
+    const timeAfterIntervals = (count: number): number =>
       clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
-    for (let dueMs = afterTasks(1); ; dueMs = afterTasks(2)) {
+    for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
       if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
       try {
         // The prefix may have been emptied, and claimed by another cluster.
@@ -125,11 +125,11 @@ export class ContinuousBackup {
     const { quorum, controller, isActiveController, peers } = this.#options
     const { image } = controller
     const number = quorum.status.term
-    let isOver = false
+    let hasTermEnded = false
     const isCurrent = (): boolean => {
-      isOver ||= this.#sleeper.isStopped || !isActiveController() || quorum.status.term !== number
-      isOver ||= image.remote.store?.storeId !== storeId
-      return !isOver
+      hasTermEnded ||= this.#sleeper.isStopped || !isActiveController() || quorum.status.term !== number
+      hasTermEnded ||= image.remote.store?.storeId !== storeId
+      return !hasTermEnded
     }
     const confirm = async (): Promise<void> => {
       if (isCurrent()) await quorum.confirm()
@@ -143,11 +143,11 @@ export class ContinuousBackup {
     const { nodeId, peers } = this.#options
     try {
       if (this.#sleeper.isStopped) throw new Error('the active controller is stopping')
-      const local = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
-      return await (brokerId === nodeId ? local(...args) : peers.call(brokerId, name, args))
+      const localHandler = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
+      return await (brokerId === nodeId ? localHandler(...args) : peers.call(brokerId, name, args))
     } catch (cause) {
-      const isUnserved = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
-      const remedy = isUnserved ? '. Set remote.storage.url on every broker' : ''
+      const isUnsupported = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
+      const remedy = isUnsupported ? '. Set remote.storage.url on every broker' : ''
       throw new Error(`broker ${brokerId}: ${(cause as Error).message}${remedy}`, { cause })
     }
   }

@@ -1,4 +1,4 @@
-// What the cuts and the collector share while one broker is the active controller of one store.
+// The context that the continuous backup and its garbage collector share during one term of the active controller.
 
 import type { Clock, Prng } from '@streambus/base'
 import type { ConfigValues } from '../../config/schema.ts'
@@ -34,8 +34,8 @@ export interface ControllerTerm extends OwnStore {
   readonly confirm: () => Promise<void>
 }
 
-/** Like Promise.all, but nothing is still running when it rejects. */
-export async function allSettled<T>(works: readonly Promise<T>[]): Promise<T[]> {
-  await Promise.allSettled(works)
-  return Promise.all(works)
+/** Like Promise.all, but waits for every promise to settle before it rejects. */
+export async function allSettled<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(promises)
+  return Promise.all(promises)
 }

@@ -1,4 +1,4 @@
-// The active controller's knowledge of the cuts in the store, and of the objects that each of them needs.
+// The active controller's catalog of the cuts (restore points) in the object store, and the objects they reference.
 
 import { slicedResult } from '@streambus/base/scheduling'
 import {
@@ -12,64 +12,64 @@ import {
 import type { ControllerTerm } from './controller-term.ts'
 import { isInPackedRuns, type PackedRuns, packedRunsOf } from './segment-runs.ts'
 
-/** A download can be corrupt while the object is not. */
+/** The number of download attempts, because a download can be corrupt while the stored object is intact. */
 const READS_MAX = 3
 const SLICE_MS = 5
 
 interface Entry extends ListedCut {
-  /** False while its PUT has not succeeded. */
+  /** False until the PUT of the restore point has succeeded. */
   isStored: boolean
-  /** Null: the cut has not been read. */
+  /** The remote segments that the restore point references; null until it has been downloaded. */
   segments: PackedRuns | null
 }
 
 export class CutCatalog {
-  /** The packs that are known to be in the store. */
+  /** The size of each backup data object known to be in the store, by key. */
   readonly packSizes = new Map<string, number>()
   readonly #term: ControllerTerm
   readonly #entries = new Map<string, Entry>()
-  /** The sequences of the first and last cut that need a pack. A pack that one cut drops is in no later one. */
+  /** For each data object, the first and last sequence of the restore points that use it, which are consecutive. */
   readonly #packSpans = new Map<string, { first: number; last: number }>()
   #lastSequence = 0
   #firstOwnKey: string | null = null
   #newestSinceMs: number
 
-  /** `listed`: the cuts in the store when the term began. */
-  constructor(term: ControllerTerm, listed: readonly ListedCut[]) {
+  /** `storedCuts` are the restore points that were in the store when the term began. */
+  constructor(term: ControllerTerm, storedCuts: readonly ListedCut[]) {
     this.#term = term
     this.#newestSinceMs = term.clock.monotonicMs()
-    for (const cut of listed) this.#addStored(cut)
+    for (const cut of storedCuts) this.#addStored(cut)
   }
 
   get nextSequence(): number {
     return this.#lastSequence + 1
   }
 
-  /** This term has stored a cut, so a cut that an earlier controller writes late cannot be the newest. */
+  /** True once this term has stored a restore point. A late PUT by an earlier controller then cannot be the newest. */
   get hasOwnCut(): boolean {
     return this.#firstOwnKey !== null
   }
 
-  /** A lower bound for the age of the newest cut, from the monotonic clock. */
+  /** A lower bound for the age of the newest restore point, from the monotonic clock. */
   get newestAgeMs(): number {
     return this.#term.clock.monotonicMs() - this.#newestSinceMs
   }
 
-  /** The stored cuts, oldest first. */
+  /** The stored restore points, oldest first. */
   get cuts(): ListedCut[] {
     return [...this.#entries.values()].filter(({ isStored }) => isStored).sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  /** The keys of all cuts, including one whose PUT has failed but may have taken effect. */
+  /** The keys of all restore points, including any whose PUT has failed but may have taken effect. */
   get keys(): string[] {
     return [...this.#entries.keys()]
   }
 
-  /** Called before the PUT of a cut, which protects its objects from then on. */
-  *add(listed: ListedCut, cut: Cut): Generator<void, void> {
-    yield* this.#recordPacks(listed, cut)
-    this.#entries.set(listed.key, { ...listed, isStored: false, segments: packedRunsOf(cut) })
-    this.#lastSequence = Math.max(this.#lastSequence, listed.sequence)
+  /** Registers a restore point before its PUT, which protects its objects from garbage collection. */
+  *add(listedCut: ListedCut, cut: Cut): Generator<void, void> {
+    yield* this.#recordPacks(listedCut, cut)
+    this.#entries.set(listedCut.key, { ...listedCut, isStored: false, segments: packedRunsOf(cut) })
+    this.#lastSequence = Math.max(this.#lastSequence, listedCut.sequence)
   }
 
   stored(key: string): void {
@@ -84,37 +84,37 @@ export class CutCatalog {
   }
 
   /**
-   * Lists the cuts. Resolves with the keys of those that a late PUT has added behind this term's own: nothing has
-   * protected their objects. Rejects with StoreError.
+   * Lists the restore points in the store. Resolves with the keys of those that a late PUT has added before this term's
+   * newest, whose objects were never protected from garbage collection. Rejects with StoreError.
    */
   async refresh(): Promise<string[]> {
-    const before = this.cuts
-    const listed = await listCuts(this.#term.store)
-    const keys = new Set(listed.map(({ key }) => key))
-    this.remove(before.map(({ key }) => key).filter(key => !keys.has(key)))
+    const previousCuts = this.cuts
+    const listedCuts = await listCuts(this.#term.store)
+    const keys = new Set(listedCuts.map(({ key }) => key))
+    this.remove(previousCuts.map(({ key }) => key).filter(key => !keys.has(key)))
     const newestKey = this.hasOwnCut ? (this.cuts.at(-1)?.key ?? '') : ''
-    const unknown = listed.filter(({ key }) => !this.#entries.has(key))
-    for (const cut of unknown) if (cut.key > newestKey) this.#addStored(cut)
-    return unknown.map(({ key }) => key).filter(key => key < newestKey)
+    const newCuts = listedCuts.filter(({ key }) => !this.#entries.has(key))
+    for (const cut of newCuts) if (cut.key > newestKey) this.#addStored(cut)
+    return newCuts.map(({ key }) => key).filter(key => key < newestKey)
   }
 
-  /** Null: there is no cut, or the newest is corrupt and everything has to be uploaded. Rejects with StoreError. */
+  /** Downloads the newest restore point. Null if missing or corrupt, forcing a full upload. Rejects with StoreError. */
   async readNewest(): Promise<Cut | null> {
-    const newest = this.#entries.get(this.cuts.at(-1)?.key ?? '')
-    const cut = newest === undefined ? null : await this.#read(newest)
+    const newestEntry = this.#entries.get(this.cuts.at(-1)?.key ?? '')
+    const cut = newestEntry === undefined ? null : await this.#read(newestEntry)
     return cut?.storeId === this.#term.storeId ? cut : null
   }
 
-  /** Reads the cuts of earlier terms, once. Resolves with the keys of the corrupt ones. Rejects with StoreError. */
+  /** Downloads the unread restore points, and resolves with the keys of the corrupt ones. Rejects with StoreError. */
   async readAll(): Promise<string[]> {
-    const corrupt: string[] = []
+    const corruptKeys: string[] = []
     for (const entry of this.#entries.values())
       if (entry.segments === null && (await this.#read(entry)) === null && this.#entries.has(entry.key))
-        corrupt.push(entry.key)
-    return corrupt
+        corruptKeys.push(entry.key)
+    return corruptKeys
   }
 
-  /** Valid after `readAll` has found no corrupt cut, like `needsSegment`. */
+  /** Like `needsSegment`, this is valid only after `readAll` has found no corrupt restore point. */
   needsPack(key: string): boolean {
     const span = this.#packSpans.get(key)
     if (span === undefined) return false
@@ -138,7 +138,7 @@ export class CutCatalog {
     this.#lastSequence = Math.max(this.#lastSequence, cut.sequence)
   }
 
-  /** Downloads a cut and records which objects it needs. Null if the cut is corrupt or was deleted. */
+  /** Downloads a restore point and records which objects it references. Null if it is corrupt or was deleted. */
   async #read(entry: Entry): Promise<Cut | null> {
     const { store, clock } = this.#term
     for (let count = 0; count < READS_MAX; count++) {

@@ -1,4 +1,4 @@
-// Takes the cuts of one controller term. What an attempt has uploaded is kept for the next one.
+// Takes the cuts (restore points) of one controller term. The next attempt reuses the uploads of a failed attempt.
 
 import { nameOf } from '@streambus/backup/cut'
 import { slicedResult } from '@streambus/base/scheduling'
@@ -22,14 +22,14 @@ import { PIN_MS } from './pin.ts'
 import { type CutEnds, type PartitionSnapshot, type PartitionWithEnd, readEnds } from './read-ends.ts'
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
-/** An attempt starts no round after this time, so that its pins outlast its reads. */
+/** An attempt starts no upload round after this time, so its reads end while the logs are protected from cleanup. */
 const PACKING_MS = PIN_MS / 2
-/** Bounds a leader's memory, and is the number of its concurrent PUTs. */
+/** The number of objects that a leader uploads concurrently, which bounds its memory. */
 const PACKS_PER_ROUND = 4
 const RANGES_PER_ROUND = 10_000
 const SLICE_MS = 5
 
-/** The attempt has used its time for uploads. The next one continues at once, with new ends. */
+/** The attempt reached its upload deadline. The next attempt starts at once, with new end offsets. */
 export class UploadsBehindError extends Error {}
 
 interface PendingCut extends ListedCut {
@@ -41,16 +41,16 @@ export class Cutter {
   readonly #term: ControllerTerm
   readonly #catalog: CutCatalog
   readonly #recycler: PackRecycler
-  /** By topic id and partition index. Null until the previous cut is read. */
+  /** The backup state by topic id and partition index. Null until the previous restore point is read. */
   #backups: Map<string, PartitionBackup[]> | null = null
   /** A failed PUT may still take effect, so the same object is written until one succeeds. */
   #pendingCut: PendingCut | null = null
   #segments: SegmentRuns | null = null
-  /** The packs that are being uploaded. */
+  /** The keys of the data objects that are being uploaded. */
   readonly uploading = new Set<string>()
   readonly #lostPacks = new Set<string>()
   #uploadedBytes = 0
-  #isTaking = false
+  #isAttemptRunning = false
 
   constructor(term: ControllerTerm, catalog: CutCatalog) {
     this.#term = term
@@ -58,12 +58,12 @@ export class Cutter {
     this.#recycler = new PackRecycler(term, catalog)
   }
 
-  /** The remote segments that the cut in progress lists. */
+  /** The remote segments that the restore point in progress references. */
   get segments(): SegmentRuns | null {
     return this.#segments
   }
 
-  /** The stored packs that the next cut would need. */
+  /** Computes how much of each stored data object the next restore point would reference. */
   *packUses(): Generator<void, Map<string, PackUse>> {
     const uses = new Map<string, PackUse>()
     for (const { extents, startOffset } of [...(this.#backups?.values() ?? [])].flat()) {
@@ -79,24 +79,24 @@ export class Cutter {
     return uses
   }
 
-  /** Lets the next cut upload everything again, so that it needs no stored pack. False: an attempt is running. */
+  /** Makes the next restore point a full upload. Returns false, and does nothing, while an attempt is running. */
   reset(): boolean {
-    if (this.#isTaking) return false
+    if (this.#isAttemptRunning) return false
     this.#backups = new Map()
     this.#pendingCut = null
     return true
   }
 
-  /** The next attempt uploads the ranges in this pack again. */
+  /** Marks a data object as lost, so that the next attempt uploads its offset ranges again. */
   markPackLost(key: string): void {
     this.#lostPacks.add(key)
   }
 
-  /** One attempt. Resolves with the monotonic time of the cut, once it is stored and recorded. */
+  /** Tries once to take a restore point. Resolves with its monotonic start time once it is stored and recorded. */
   take(): Promise<number> {
-    this.#isTaking = true
+    this.#isAttemptRunning = true
     return this.#take().finally(() => {
-      this.#isTaking = false
+      this.#isAttemptRunning = false
     })
   }
 
@@ -133,13 +133,17 @@ export class Cutter {
     })
     await slicedResult(clock, this.#plan(ends.partitions), SLICE_MS)
     const byLeader = Map.groupBy(ends.partitions, ({ leaderId }) => leaderId)
-    await allSettled(Array.from(byLeader.values(), led => this.#pack(led, attemptId, beganMs + PACKING_MS)))
+    await allSettled(
+      Array.from(byLeader.values(), leaderPartitions =>
+        this.#uploadFromLeader(leaderPartitions, attemptId, beganMs + PACKING_MS)
+      )
+    )
     const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
     const name = { sequence: this.#catalog.nextSequence, term: term.number, atMs: cut.atMs }
-    const listed = { ...name, key: cutKey(name) }
+    const listedCut = { ...name, key: cutKey(name) }
     const parts = await slicedResult(clock, encodeCutInSteps(cut), SLICE_MS)
-    await slicedResult(clock, this.#catalog.add(listed, cut), SLICE_MS)
-    return { ...listed, parts, beganMs }
+    await slicedResult(clock, this.#catalog.add(listedCut, cut), SLICE_MS)
+    return { ...listedCut, parts, beganMs }
   }
 
   #backupOf({ topic, index }: PartitionSnapshot): PartitionBackup {
@@ -152,38 +156,44 @@ export class Cutter {
   *#plan(partitions: readonly PartitionWithEnd[]): Generator<void, void> {
     const { settingsOf } = this.#term
     const topics = new Set(partitions.map(({ topic }) => topic))
-    const compacted = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
+    const compactedTopics = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
     const topicIds = new Set(Array.from(topics, ({ id }) => id))
     for (const id of this.#backups?.keys() ?? []) if (!topicIds.has(id)) this.#backups?.delete(id)
     const packs = { vanished: this.#lostPacks, sparse: this.#recycler.choose(yield* this.packUses()) }
     for (const partition of partitions) {
-      this.#backupOf(partition).plan(logStateOf(partition, compacted.has(partition.topic)), packs)
+      this.#backupOf(partition).plan(logStateOf(partition, compactedTopics.has(partition.topic)), packs)
       yield
     }
   }
 
-  /** Lets one leader upload what is missing of its partitions, in rounds. */
-  async #pack(led: readonly PartitionWithEnd[], attemptId: string, untilMs: number): Promise<void> {
+  /** Makes one leader upload the missing offset ranges of its partitions, in rounds. */
+  async #uploadFromLeader(partitions: readonly PartitionWithEnd[], attemptId: string, untilMs: number): Promise<void> {
     const { clock, isCurrent } = this.#term
     const problems = new Map<PartitionSnapshot, string>()
     for (;;) {
-      const behind = led.filter(partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition))
-      if (behind.length === 0) break
+      const pendingPartitions = partitions.filter(
+        partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition)
+      )
+      if (pendingPartitions.length === 0) break
       if (clock.monotonicMs() >= untilMs || !isCurrent())
         throw new UploadsBehindError(
-          `broker ${led[0]?.leaderId} is still uploading the records of ${behind.length} partitions`
+          `broker ${partitions[0]?.leaderId} is still uploading the records of ${pendingPartitions.length} partitions`
         )
-      await this.#packRound(behind, attemptId, problems)
+      await this.#runUploadRound(pendingPartitions, attemptId, problems)
     }
     for (const [partition, problem] of problems) throw new Error(`${nameOf(partition)} was not uploaded: ${problem}`)
   }
 
-  async #packRound(behind: readonly PartitionSnapshot[], attemptId: string, problems: Map<PartitionSnapshot, string>) {
+  async #runUploadRound(
+    partitions: readonly PartitionSnapshot[],
+    attemptId: string,
+    problems: Map<PartitionSnapshot, string>
+  ) {
     const term = this.#term
-    const { leaderId } = behind[0] as PartitionSnapshot
-    // Long-lived extents are packed together, because merging an extent leaves dead bytes, which force a pack's
-    // rewrite.
-    const planned = behind
+    const { leaderId } = partitions[0] as PartitionSnapshot
+    // Put long-lived extents in the same objects. Merging a short-lived extent leaves unreferenced bytes behind, which
+    // force a rewrite of the whole object.
+    const plannedRanges = partitions
       .flatMap(partition => this.#rangesOf(partition))
       .sort((a, b) => Number(b.isLongLived) - Number(a.isLongLived))
       .slice(0, RANGES_PER_ROUND)
@@ -193,12 +203,12 @@ export class Cutter {
     )
     for (const key of keys) this.uploading.add(key)
     try {
-      const ranges = planned.map(({ range }) => range)
+      const ranges = plannedRanges.map(({ range }) => range)
       await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
       for (const result of await this.#awaitRound(leaderId, keys[0] as string)) {
-        const own = planned[result.range] as PlannedRange
-        const problem = problems.get(own.partition) ?? this.#apply(own, result)
-        if (problem !== null) problems.set(own.partition, problem)
+        const plannedRange = plannedRanges[result.range] as PlannedRange
+        const problem = problems.get(plannedRange.partition) ?? this.#apply(plannedRange, result)
+        if (problem !== null) problems.set(plannedRange.partition, problem)
       }
     } finally {
       for (const key of keys) this.uploading.delete(key)
@@ -214,15 +224,15 @@ export class Cutter {
     throw new Error('this broker is no longer the active controller')
   }
 
-  /** Returns the partition's problem, or null. */
-  #apply(planned: PlannedRange, { extent, problem }: PackedRange): string | null {
-    const { partition, nextOffset } = planned
+  /** Records one upload result. Returns an error message for the partition, or null. */
+  #apply(plannedRange: PlannedRange, { extent, problem }: PackedRange): string | null {
+    const { partition, nextOffset } = plannedRange
     const backup = this.#backupOf(partition)
     if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
     if (extent === null) return problem?.message ?? ''
     this.#catalog.packSizes.set(extent.key, extent.position + extent.length)
     this.#uploadedBytes += extent.length
-    planned.nextOffset = extent.endOffset
+    plannedRange.nextOffset = extent.endOffset
     if (backup.add(nextOffset, extent)) return null
     this.#backups?.get(partition.topic.id)?.splice(partition.index, 1, new PartitionBackup())
     return 'its replicas are compacted differently, so it is uploaded again'
@@ -231,10 +241,10 @@ export class Cutter {
   #rangesOf(partition: PartitionSnapshot): PlannedRange[] {
     const { topic, index, leaderEpoch } = partition
     const backup = this.#backupOf(partition)
-    return backup.missing.map(missing => {
-      const purgeLimit = backup.purgeLimitAt(missing.fromOffset)
-      const range = { topicId: topic.id, index, leaderEpoch, ...missing, purgeLimit }
-      return { partition, range, isLongLived: backup.isLongLived(missing), nextOffset: missing.fromOffset }
+    return backup.missing.map(missingRange => {
+      const purgeLimit = backup.purgeLimitAt(missingRange.fromOffset)
+      const range = { topicId: topic.id, index, leaderEpoch, ...missingRange, purgeLimit }
+      return { partition, range, isLongLived: backup.isLongLived(missingRange), nextOffset: missingRange.fromOffset }
     })
   }
 
@@ -242,11 +252,13 @@ export class Cutter {
     const { image, storeId, settingsOf } = this.#term
     const topics = Array.from(
       Map.groupBy(partitions, ({ topic }) => topic),
-      ([topic, own]) => ({
+      ([topic, topicPartitions]) => ({
         name: topic.name,
         topicId: topic.id,
         segmentBytes: settingsOf(topic).log.segmentBytes,
-        partitions: own.toSorted((a, b) => a.index - b.index).map(partition => this.#savedOf(partition))
+        partitions: topicPartitions
+          .toSorted((a, b) => a.index - b.index)
+          .map(partition => this.#cutPartitionOf(partition))
       })
     )
     yield
@@ -254,11 +266,11 @@ export class Cutter {
     return { clusterId: image.clusterId, storeId, atMs, brokerIds, metadata, topics }
   }
 
-  #savedOf(partition: PartitionWithEnd): CutPartition {
-    const saved = this.#backupOf(partition).save()
+  #cutPartitionOf(partition: PartitionWithEnd): CutPartition {
+    const cutPartition = this.#backupOf(partition).save()
     const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
     const { unmarkedProducerIds } = partition.end
-    return { ...saved, ...(segmentRuns && { segmentRuns }), ...(unmarkedProducerIds && { unmarkedProducerIds }) }
+    return { ...cutPartition, ...(segmentRuns && { segmentRuns }), ...(unmarkedProducerIds && { unmarkedProducerIds }) }
   }
 }
 
@@ -275,7 +287,7 @@ function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {
   return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.map(each => new PartitionBackup(each))]))
 }
 
-/** Throws if the remote segments in the cut's metadata and the local log leave a gap, which the leader then fills. */
+/** Throws if there is a gap between the remote segments and the local log. The leader fills such a gap later. */
 function logStateOf(partition: PartitionWithEnd, isCompacted: boolean): LogState {
   const { remote, leaderEpoch, uncleanEpoch } = partition
   const { clientStartOffset, ...end } = partition.end

@@ -4,32 +4,32 @@ import { packKey } from '@streambus/tiered-storage'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 
-/** A pack is sparse when its live extents are less than this share of it, and the rest is worth the work. */
+/** An object is rewritten if less than this fraction is still referenced, and it has at least SPARSE_BYTES_MIN. */
 const SPARSE_SHARE = 1 / 4
 const SPARSE_BYTES_MIN = 256 * 1024
-/** Old packs are rewritten together, so that their extents fill packs that stay live for long. */
+/** Old objects are rewritten together in periodic sweeps, so that long-lived data ends up in the same objects. */
 const SWEEPS_PER_RETENTION = 4
-/** Bounds the delay that a sweep causes for one cut. */
+/** Limits the bytes that a sweep rewrites per restore point, and so the delay that it adds. */
 const SWEEP_BYTES_PER_CUT = 256 * 1024 * 1024
 
-/** What the next cut needs of a pack. */
+/** How much of a backup data object the next restore point references. */
 export interface PackUse {
   liveBytes: number
-  /** Where its last live extent ends. */
+  /** The byte position at which the object's last referenced extent ends. */
   endPosition: number
-  /** An extent begins below the start of its partition. */
+  /** True if an extent begins below its partition's start offset. */
   hasDeletedRecords: boolean
 }
 
 /**
- * Any dead bytes may be deleted data, also the old copy of a merged extent. So a pack that has some is rewritten once
- * it is older than every retained cut. That uploads a byte at most once per retention time, and needs no state that a
- * failover would lose.
+ * Unreferenced bytes, including the old copy of a merged extent, may hold deleted records. An object with such bytes is
+ * therefore rewritten once it is older than every retained restore point. That uploads a byte at most once per
+ * retention time, and needs no state that a failover would lose.
  */
 export class PackRecycler {
   readonly #term: Pick<ControllerTerm, 'clock' | 'settings'>
   readonly #catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>
-  /** `chosen` keeps the packs that cannot be rewritten from using the budget of every cut. */
+  /** `chosen` holds the objects already tried, so that those that cannot be rewritten use the budget only once. */
   #sweep = { beganMs: Number.NEGATIVE_INFINITY, belowKey: '', chosen: new Set<string>() }
 
   constructor(term: Pick<ControllerTerm, 'clock' | 'settings'>, catalog: Pick<CutCatalog, 'cuts' | 'packSizes'>) {
@@ -37,10 +37,10 @@ export class PackRecycler {
     this.#catalog = catalog
   }
 
-  /** The packs to release, each with the number of uploaded bytes that this is worth. */
+  /** Returns the keys of the objects to rewrite, each with the maximum bytes worth uploading to free the object. */
   choose(uses: ReadonlyMap<string, PackUse>): Map<string, number> {
     const { belowKey, chosen } = this.#currentSweep()
-    const worth = new Map<string, number>()
+    const uploadBudgets = new Map<string, number>()
     let sweptBytes = 0
     for (const [key, { liveBytes, hasDeletedRecords }] of uses) {
       const sizeBytes = this.#catalog.packSizes.get(key) ?? 0
@@ -48,10 +48,11 @@ export class PackRecycler {
       if (isDue && sweptBytes < SWEEP_BYTES_PER_CUT) {
         chosen.add(key)
         sweptBytes += liveBytes
-        worth.set(key, Number.POSITIVE_INFINITY)
-      } else if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_SHARE) worth.set(key, sizeBytes)
+        uploadBudgets.set(key, Number.POSITIVE_INFINITY)
+      } else if (sizeBytes >= SPARSE_BYTES_MIN && liveBytes < sizeBytes * SPARSE_SHARE)
+        uploadBudgets.set(key, sizeBytes)
     }
-    return worth
+    return uploadBudgets
   }
 
   #currentSweep() {

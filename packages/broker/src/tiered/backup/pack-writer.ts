@@ -20,7 +20,7 @@ import { deletionRemedy, type Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { Pin } from './pin.ts'
 
-/** A pack ends with the read that reaches this size. */
+/** The target size of a backup data object. The last read may exceed it. */
 export const PACK_BYTES = 16 * 1024 * 1024
 const READ_BYTES = 256 * 1024
 const SLICE_MS = 5
@@ -31,7 +31,7 @@ export interface PackRange {
   readonly leaderEpoch: number
   readonly fromOffset: number
   readonly untilOffset: number
-  /** A higher purged offset means that the range may lack the tombstone or marker of a record in the store. */
+  /** If compaction purged tombstones or markers beyond this offset, the range may lack one that the backup needs. */
   readonly purgeLimit: number
 }
 
@@ -67,14 +67,14 @@ export async function writePacks(options: PackOptions, ranges: readonly PackRang
   const uploads: Promise<void>[] = []
   const errors: unknown[] = []
   let at = 0
-  let rest = ranges[0]
+  let remainingRange = ranges[0]
   for (const key of options.keys) {
     const pack: Pack = { key, parts: [], sizeBytes: 0 }
-    while (rest !== undefined && pack.sizeBytes < PACK_BYTES) {
-      const result = await appendRange({ ...options, pack, pause }, rest)
+    while (remainingRange !== undefined && pack.sizeBytes < PACK_BYTES) {
+      const result = await appendRange({ ...options, pack, pause }, remainingRange)
       results.push({ range: at, ...result })
-      const fromOffset = result.extent?.endOffset ?? rest.untilOffset
-      rest = fromOffset < rest.untilOffset ? { ...rest, fromOffset } : ranges[++at]
+      const fromOffset = result.extent?.endOffset ?? remainingRange.untilOffset
+      remainingRange = fromOffset < remainingRange.untilOffset ? { ...remainingRange, fromOffset } : ranges[++at]
     }
     if (pack.sizeBytes > 0) uploads.push(options.store.put(key, pack.parts).catch(error => void errors.push(error)))
   }
@@ -83,7 +83,7 @@ export async function writePacks(options: PackOptions, ranges: readonly PackRang
   return results
 }
 
-/** Appends batches until the range ends or the pack is full; after a problem, none. */
+/** Appends batches until the range ends or the object is full. Appends nothing if a read fails. */
 async function appendRange(
   options: PackOptions & { readonly pack: Pack; readonly pause: () => Promise<void> | null },
   range: PackRange
@@ -121,56 +121,59 @@ function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange)
   const { replica } = leadership
   if (!Pin.holds(replica, attemptId)) throw new Error('the upload has taken too long')
   if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
-  const lost = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
-  if (lost === undefined || lost.fromOffset >= range.untilOffset) return replica
-  const remedy = `restart another replica, or ${deletionRemedy(lost.untilOffset)}`
-  throw new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files: ${remedy}`)
+  const lostRange = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
+  if (lostRange === undefined || lostRange.fromOffset >= range.untilOffset) return replica
+  const remedy = `restart another replica, or ${deletionRemedy(lostRange.untilOffset)}`
+  throw new Error(
+    `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files: ${remedy}`
+  )
 }
 
-/** At least one batch, with verified CRCs. Where compaction has left none, an empty one stands for the gap. */
+/** Reads at least one batch and verifies the CRCs. Returns an empty batch for a range that compaction has emptied. */
 function readBatches(replica: Replica, fromOffset: number, { untilOffset, leaderEpoch }: PackRange) {
   const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
-  const all = Buffer.from(read.buffer ?? [])
+  const bytes = Buffer.from(read.buffer ?? [])
   read.release()
   let nextOffset = untilOffset
   let end = 0
-  let before = { endOffset: 0, gapOffset: -1 }
+  let previousBatch = { endOffset: 0, gapOffset: -1 }
   const segmentEnd = segmentEndAt(replica, fromOffset)
-  reconcileEpochs(replica, all, leaderEpoch)
-  walkBatches(all, (at, sizeBytes) => {
-    const baseOffset = readBaseOffset(all, at)
-    const endOffset = readLastOffset(all, at) + 1
-    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
+  reconcileEpochs(replica, bytes, leaderEpoch)
+  walkBatches(bytes, (at, sizeBytes) => {
+    const baseOffset = readBaseOffset(bytes, at)
+    const endOffset = readLastOffset(bytes, at) + 1
+    if (computeCrc(bytes, at, at + sizeBytes) !== readCrc(bytes, at))
       throw corruptBatch(replica, 'a CRC mismatch', baseOffset, endOffset)
-    // The CRC does not cover these fields, and a restore would reject the whole cut for them.
-    const expectedOffset = Math.max(fromOffset, before.endOffset)
+    // The CRC does not cover these fields, and an invalid value would make the whole restore point unusable.
+    const expectedOffset = Math.max(fromOffset, previousBatch.endOffset)
     // A search by offset cannot pass such a batch, so the rest of its segment has to be deleted too.
-    if (baseOffset < 0 || endOffset > segmentEnd || readMagic(all, at) !== MAGIC)
+    if (baseOffset < 0 || endOffset > segmentEnd || readMagic(bytes, at) !== MAGIC)
       throw corruptBatch(replica, 'an invalid header', expectedOffset, segmentEnd)
-    if (baseOffset < before.endOffset || endOffset <= fromOffset) {
+    if (baseOffset < previousBatch.endOffset || endOffset <= fromOffset) {
       // After a gap, the previous base offset is presumably too high. Otherwise this one is too low.
-      if (before.gapOffset >= 0) throw corruptBatch(replica, 'an invalid header', before.gapOffset, before.endOffset)
+      if (previousBatch.gapOffset >= 0)
+        throw corruptBatch(replica, 'an invalid header', previousBatch.gapOffset, previousBatch.endOffset)
       throw corruptBatch(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
     }
-    // The search for the first batch may have skipped one.
+    // The offset lookup may have skipped a batch with a corrupt header.
     if (at === 0 && baseOffset > fromOffset && !isGap(replica, fromOffset))
       throw corruptBatch(replica, 'an invalid header', fromOffset, endOffset)
-    before = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
+    previousBatch = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
     // One empty batch may have replaced records on both sides of an extent's boundary.
-    const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
+    const isCrossing = readRecordCount(bytes, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
     if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
     if (!isCrossing) end = at + sizeBytes
     return !isCrossing
   })
-  const gapOffset = all.length === 0 ? fromOffset : before.gapOffset
+  const gapOffset = bytes.length === 0 ? fromOffset : previousBatch.gapOffset
   if (gapOffset >= 0 && !isGap(replica, gapOffset))
     throw corruptBatch(replica, 'an invalid header', gapOffset, segmentEnd)
-  if (end > 0) return { batches: all.subarray(0, end), nextOffset }
+  if (end > 0) return { batches: bytes.subarray(0, end), nextOffset }
   const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
 }
 
-/** False: the batches around the apparent gap at `offset` overlap, so one of them has a corrupt base offset. */
+/** Whether the gap at `offset` is real. If the batches around it overlap, one has a corrupt base offset instead. */
 function isGap({ log }: Replica, offset: number): boolean {
   try {
     log.checkOrder(offset)
@@ -181,7 +184,7 @@ function isGap({ log }: Replica, offset: number): boolean {
   }
 }
 
-/** The end of the segment that a read from `offset` uses. Compaction may have left nothing in the first ones. */
+/** The end offset of the segment that serves a read from `offset`, skipping segments that compaction has emptied. */
 function segmentEndAt({ log }: Replica, offset: number): number {
   return log.lookUp(segments => {
     let index = segments.floorIndex(offset)
@@ -190,7 +193,7 @@ function segmentEndAt({ log }: Replica, offset: number): number {
   })
 }
 
-/** Starts the repair from another replica, if there is one. */
+/** Creates the error for a corrupt batch, and starts a repair from another replica if there is one. */
 function corruptBatch(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
   const remedy = replica.isSoleReplica
     ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}`

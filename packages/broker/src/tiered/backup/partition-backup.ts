@@ -1,14 +1,14 @@
-// Tracks which offsets of one partition are in packs, and decides which ranges its leader uploads next.
+// Tracks which offsets of one partition are backed up, and decides which ranges its leader uploads next.
 import type { CutPartition, Extent } from '@streambus/tiered-storage'
 import type { PartitionEnd } from './backup-source.ts'
 
-/** Larger extents are never merged. */
-const SMALL_BYTES = 4 * 1024 * 1024
+/** Extents (uploaded byte ranges) of this size or more are never merged. */
+const MERGEABLE_BYTES_MAX = 4 * 1024 * 1024
 /** An extent is merged with the later ones once they are this many times larger, so sizes grow by a factor of 4. */
 const MERGE_RATIO = 3
 /** Extents are rewritten when they exceed twice the log's size by this much. */
 const REWRITE_SLACK_BYTES = 16 * 1024
-/** For this many cuts after a read has failed, the extents in the store are not read from the log again. */
+/** For this many restore points after a failed log read, uploaded extents are not read from the log again. */
 const UNREADABLE_CUTS = 100
 
 export interface OffsetRange {
@@ -16,7 +16,7 @@ export interface OffsetRange {
   readonly untilOffset: number
 }
 
-/** A partition as one attempt sees it. `startOffset` is the first offset that no remote segment has. */
+/** A partition's state during one backup attempt. `startOffset` is the first offset that no remote segment has. */
 export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
   readonly leaderEpoch: number
   /** The leader epoch of the last unclean election, or −1. */
@@ -25,9 +25,9 @@ export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
 }
 
 export interface PackStates {
-  /** Packs that have vanished from the store. */
+  /** The keys of the data objects that are missing from the store. */
   readonly vanished: ReadonlySet<string>
-  /** The packs to release, each with the number of uploaded bytes that this is worth. */
+  /** The keys of the objects to rewrite, each with the maximum bytes worth uploading to free the object. */
   readonly sparse: ReadonlyMap<string, number>
 }
 
@@ -42,17 +42,17 @@ export class PartitionBackup {
    * tombstones when the first extent was planned, or 0 if another leader may have added extents since.
    */
   #purgedOffset = 0
-  /** A leader of the extents had purged tombstones or markers. */
+  /** True if a leader that uploaded extents had purged tombstones or transaction markers. */
   #isPurged = false
   #extents: readonly Extent[] = []
-  #missing: readonly OffsetRange[] = []
-  /** The partition's entry in the latest cut. */
-  #saved: CutPartition | null
+  #missingRanges: readonly OffsetRange[] = []
+  /** The partition's entry in the latest restore point. */
+  #savedEntry: CutPartition | null
   #unreadableCuts = 0
 
-  constructor(saved: CutPartition | null = null) {
-    this.#saved = saved
-    if (saved !== null) this.#load(saved)
+  constructor(savedEntry: CutPartition | null = null) {
+    this.#savedEntry = savedEntry
+    if (savedEntry !== null) this.#load(savedEntry)
   }
 
   get extents(): readonly Extent[] {
@@ -61,7 +61,7 @@ export class PartitionBackup {
 
   /** The offset ranges that are not uploaded yet, in ascending order. */
   get missing(): readonly OffsetRange[] {
-    return this.#missing
+    return this.#missingRanges
   }
 
   get startOffset(): number {
@@ -74,14 +74,14 @@ export class PartitionBackup {
 
   /** The first offset that the store lacks. */
   get keptOffset(): number {
-    return this.#missing[0]?.fromOffset ?? this.#endOffset
+    return this.#missingRanges[0]?.fromOffset ?? this.#endOffset
   }
 
-  /** Called for each cut, when nothing is missing. */
+  /** Returns the partition's entry for a new restore point. Call it only when all ranges are uploaded. */
   save(): CutPartition {
     const extents = this.#extents
     this.#unreadableCuts = Math.max(0, this.#unreadableCuts - 1)
-    this.#saved = {
+    this.#savedEntry = {
       startOffset: this.#startOffset,
       endOffset: this.#endOffset,
       leaderEpoch: this.#leaderEpoch,
@@ -89,26 +89,28 @@ export class PartitionBackup {
       ...(this.#isPurged && { isPurged: true }),
       ...(this.#committedOffset < this.#endOffset && { committedOffset: this.#committedOffset })
     }
-    return this.#saved
+    return this.#savedEntry
   }
 
-  /** The leader cannot read the range from `fromOffset`. Returns to the latest cut's extents if they have it. */
+  /** Handles a failed log read at `fromOffset`: reverts to the latest restore point if that covers the offset. */
   unreadable(fromOffset: number): void {
     this.#unreadableCuts = UNREADABLE_CUTS
-    if (this.#saved !== null && fromOffset < this.#saved.endOffset) this.#load(this.#saved)
+    if (this.#savedEntry !== null && fromOffset < this.#savedEntry.endOffset) this.#load(this.#savedEntry)
   }
 
   /** Whether the extents of this missing range are unlikely to be merged soon. */
   isLongLived({ fromOffset, untilOffset }: OffsetRange): boolean {
-    return untilOffset < this.#endOffset || bytesFrom(this.#saved?.extents ?? [], fromOffset) >= SMALL_BYTES
+    return (
+      untilOffset < this.#endOffset || bytesFrom(this.#savedEntry?.extents ?? [], fromOffset) >= MERGEABLE_BYTES_MAX
+    )
   }
 
-  /** The highest purged offset at which the log from `fromOffset` on still continues the extents below. */
+  /** How far compaction may purge tombstones before the log from `fromOffset` is inconsistent with earlier extents. */
   purgeLimitAt(fromOffset: number): number {
     return Math.max(fromOffset, this.#purgedOffset)
   }
 
-  /** Takes over the log's start and end offsets, and adds the ranges that the next cut must upload to `missing`. */
+  /** Adopts the log's start and end offsets, and adds the ranges that must be uploaded next to `missing`. */
   plan(state: LogState, packs: PackStates): void {
     const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
@@ -122,7 +124,7 @@ export class PartitionBackup {
     this.#moveBounds(log)
     this.#drop(({ key }) => packs.vanished.has(key))
     if (!this.#canRead(log, this.keptOffset, 0) || this.#isWasteful(log, packs)) return this.#restart(log)
-    const merged = new Set(hasGrown ? smallTailOf(this.#extents) : [])
+    const extentsToMerge = new Set(hasGrown ? smallTailOf(this.#extents) : [])
     const isCompacted = log.isCompacted || this.#isPurged
     const isWorthMoving = (extent: Extent): boolean => {
       const releasedBytes = packs.sparse.get(extent.key)
@@ -131,22 +133,23 @@ export class PartitionBackup {
       )
     }
     this.#drop(
-      extent => (merged.has(extent) || isWorthMoving(extent)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
+      extent =>
+        (extentsToMerge.has(extent) || isWorthMoving(extent)) && this.#canRead(log, extent.baseOffset, log.lostOffset)
     )
     // Replicas compact independently: this leader may supply a record whose tombstone or marker later extents lack.
     if (isCompacted) this.#dropFrom(this.keptOffset)
   }
 
-  /** Adds the next extent of the missing range that begins at `fromOffset`. False: it overlaps its neighbors. */
+  /** Adds the next extent of the missing range at `fromOffset`. Returns false if the extent overlaps its neighbors. */
   add(fromOffset: number, extent: Extent): boolean {
     const at = this.#extents.findLastIndex(({ endOffset }) => endOffset <= fromOffset) + 1
-    const range = this.#missing.find(each => each.fromOffset === fromOffset)
+    const range = this.#missingRanges.find(each => each.fromOffset === fromOffset)
     const { baseOffset, endOffset } = extent
     if (range === undefined || endOffset > range.untilOffset || baseOffset < (this.#extents[at - 1]?.endOffset ?? 0))
       return false
     this.#extents = this.#extents.toSpliced(at, 0, extent)
-    const rest = endOffset < range.untilOffset ? [{ ...range, fromOffset: endOffset }] : []
-    this.#missing = this.#missing.flatMap(each => (each === range ? rest : [each]))
+    const remainingRanges = endOffset < range.untilOffset ? [{ ...range, fromOffset: endOffset }] : []
+    this.#missingRanges = this.#missingRanges.flatMap(each => (each === range ? remainingRanges : [each]))
     return true
   }
 
@@ -158,14 +161,14 @@ export class PartitionBackup {
     this.#purgedOffset = 0
     this.#isPurged = isPurged
     this.#extents = extents
-    this.#missing = []
+    this.#missingRanges = []
   }
 
   #dropUncommitted(): void {
     if (this.#committedOffset >= this.#endOffset) return
     this.#extents = this.#extents.filter(({ endOffset }) => endOffset <= this.#committedOffset)
     this.#endOffset = this.#extents.at(-1)?.endOffset ?? this.#startOffset
-    this.#missing = this.#missing.filter(({ untilOffset }) => untilOffset <= this.#endOffset)
+    this.#missingRanges = this.#missingRanges.filter(({ untilOffset }) => untilOffset <= this.#endOffset)
   }
 
   #isContinuedBy({ startOffset, endOffset, lastEpochEndOffset, uncleanEpoch }: LogState): boolean {
@@ -178,7 +181,7 @@ export class PartitionBackup {
     return purgedOffset <= this.purgeLimitAt(fromOffset) && lostOffset <= fromOffset
   }
 
-  /** Compaction has made the log much smaller than its extents, or than a pack that only a rewrite can release. */
+  /** Whether compaction has made the log much smaller than its extents, or than an object only a full upload frees. */
   #isWasteful(log: LogState, { sparse }: PackStates): boolean {
     if (log.lostOffset > log.startOffset) return false
     const isStuck = ({ key, baseOffset }: Extent): boolean =>
@@ -192,7 +195,7 @@ export class PartitionBackup {
     this.#purgedOffset = purgedOffset
     this.#isPurged = purgedOffset > 0
     this.#extents = []
-    this.#missing = []
+    this.#missingRanges = []
     this.#addMissing([{ fromOffset: startOffset, untilOffset: endOffset }])
   }
 
@@ -200,25 +203,29 @@ export class PartitionBackup {
     // A new leader may have older records. In a compacted log the extents may lack their tombstones.
     const startOffset = log.isCompacted ? Math.max(log.startOffset, this.#startOffset) : log.startOffset
     const firstOffset = Math.min(this.#startOffset, this.#extents[0]?.baseOffset ?? Infinity)
-    const added = [
+    const newRanges = [
       { fromOffset: startOffset, untilOffset: firstOffset },
       { fromOffset: this.#endOffset, untilOffset: log.endOffset }
     ]
     this.#startOffset = startOffset
     this.#endOffset = log.endOffset
     this.#extents = this.#extents.filter(({ endOffset }) => endOffset > startOffset)
-    this.#addMissing(added)
+    this.#addMissing(newRanges)
   }
 
   #drop(isDropped: (extent: Extent) => boolean): void {
-    const dropped = new Set(this.#extents.filter(isDropped))
-    if (dropped.size === 0) return
+    const droppedExtents = new Set(this.#extents.filter(isDropped))
+    if (droppedExtents.size === 0) return
     const ranges = this.#extents.flatMap((extent, at) => {
       // Include the preceding compaction gap, so that adjacent extents form one range.
-      const fromOffset = dropped.has(this.#extents[at - 1] as Extent) ? this.#extents[at - 1]?.endOffset : undefined
-      return dropped.has(extent) ? [{ fromOffset: fromOffset ?? extent.baseOffset, untilOffset: extent.endOffset }] : []
+      const fromOffset = droppedExtents.has(this.#extents[at - 1] as Extent)
+        ? this.#extents[at - 1]?.endOffset
+        : undefined
+      return droppedExtents.has(extent)
+        ? [{ fromOffset: fromOffset ?? extent.baseOffset, untilOffset: extent.endOffset }]
+        : []
     })
-    this.#extents = this.#extents.filter(extent => !dropped.has(extent))
+    this.#extents = this.#extents.filter(extent => !droppedExtents.has(extent))
     this.#addMissing(ranges)
   }
 
@@ -228,18 +235,18 @@ export class PartitionBackup {
     this.#addMissing([{ fromOffset, untilOffset: this.#endOffset }])
   }
 
-  /** Joins adjacent ranges, and leaves out what is below the start. */
+  /** Adds ranges to upload. Merges adjacent ranges, and omits offsets below the start offset. */
   #addMissing(ranges: readonly OffsetRange[]): void {
-    const joined: OffsetRange[] = []
-    for (const range of [...this.#missing, ...ranges].sort((a, b) => a.fromOffset - b.fromOffset)) {
+    const mergedRanges: OffsetRange[] = []
+    for (const range of [...this.#missingRanges, ...ranges].sort((a, b) => a.fromOffset - b.fromOffset)) {
       const { untilOffset } = range
       const fromOffset = Math.max(range.fromOffset, this.#startOffset)
-      const last = joined.at(-1)
+      const last = mergedRanges.at(-1)
       if (fromOffset >= untilOffset) continue
-      if (last === undefined || last.untilOffset < fromOffset) joined.push({ fromOffset, untilOffset })
-      else joined[joined.length - 1] = { ...last, untilOffset: Math.max(last.untilOffset, untilOffset) }
+      if (last === undefined || last.untilOffset < fromOffset) mergedRanges.push({ fromOffset, untilOffset })
+      else mergedRanges[mergedRanges.length - 1] = { ...last, untilOffset: Math.max(last.untilOffset, untilOffset) }
     }
-    this.#missing = joined
+    this.#missingRanges = mergedRanges
   }
 }
 
@@ -253,7 +260,7 @@ function smallTailOf(extents: readonly Extent[]): readonly Extent[] {
   let laterBytes = 0
   for (let at = extents.length - 1; at >= 0; at--) {
     const { length } = extents[at] as Extent
-    if (length >= SMALL_BYTES) break
+    if (length >= MERGEABLE_BYTES_MAX) break
     if (length * MERGE_RATIO <= laterBytes) first = at
     laterBytes += length
   }

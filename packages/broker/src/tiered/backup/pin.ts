@@ -9,49 +9,51 @@ export const PIN_MS = 120_000
 export class Pin implements ReplicaPin {
   readonly #attemptId: string
   readonly #replica: Replica
-  readonly #keptOffset: number
+  readonly #retainedOffset: number
   readonly #highWatermark: number
   readonly #lastStableOffset: number
-  readonly #untilMs: number
-  readonly #keptUntilMs: number
-  readonly #unpurgedUntilMs: number
+  readonly #expiryMs: number
+  readonly #retainUntilMs: number
+  readonly #keepTombstonesUntilMs: number
 
   /** Pins the records from `keptOffset` to the current high watermark. */
   constructor(attemptId: string, replica: Replica, keptOffset: number) {
     const { pin: previous, clock } = replica
     this.#attemptId = attemptId
     this.#replica = replica
-    this.#keptOffset = keptOffset
+    this.#retainedOffset = keptOffset
     this.#highWatermark = replica.highWatermark
     this.#lastStableOffset = replica.lastStableOffset
-    this.#untilMs = clock.monotonicMs() + PIN_MS
+    this.#expiryMs = clock.monotonicMs() + PIN_MS
     const isBehind = previous instanceof Pin && keptOffset < previous.#highWatermark
-    this.#keptUntilMs = isBehind ? previous.#keptUntilMs : this.#untilMs
-    // A purge would restart the upload of a large log, and tombstones take little space: any progress counts.
-    const isStuck = isBehind && keptOffset <= previous.#keptOffset
-    this.#unpurgedUntilMs = isStuck ? previous.#unpurgedUntilMs : this.#untilMs
+    this.#retainUntilMs = isBehind ? previous.#retainUntilMs : this.#expiryMs
+    // Keep tombstones while the upload makes any progress: they are small, and purging them would restart the upload.
+    const isStuck = isBehind && keptOffset <= previous.#retainedOffset
+    this.#keepTombstonesUntilMs = isStuck ? previous.#keepTombstonesUntilMs : this.#expiryMs
   }
 
-  /** Whether compaction has used no record beyond the end that this attempt has read. */
+  /** Whether this attempt's pin is still active, so that compaction has used no record beyond the pinned offsets. */
   static holds({ pin }: Replica, attemptId: string): boolean {
-    return pin instanceof Pin && pin.#attemptId === attemptId && pin.#isBefore(pin.#untilMs)
+    return pin instanceof Pin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
   }
 
   /** The first offset that retention must keep. DeleteRecords overrides it, so that it frees disk space at once. */
   get keptOffset(): number {
-    return this.#isBefore(this.#keptUntilMs) ? Math.max(this.#keptOffset, this.#replica.log.logStartOffset) : Infinity
+    return this.#isBefore(this.#retainUntilMs)
+      ? Math.max(this.#retainedOffset, this.#replica.log.logStartOffset)
+      : Infinity
   }
 
   get purgeLimit(): number {
-    return this.#isBefore(this.#unpurgedUntilMs) ? this.#keptOffset : Infinity
+    return this.#isBefore(this.#keepTombstonesUntilMs) ? this.#retainedOffset : Infinity
   }
 
   get highWatermark(): number {
-    return this.#isBefore(this.#untilMs) ? this.#highWatermark : Infinity
+    return this.#isBefore(this.#expiryMs) ? this.#highWatermark : Infinity
   }
 
   get lastStableOffset(): number {
-    return this.#isBefore(this.#untilMs) ? this.#lastStableOffset : Infinity
+    return this.#isBefore(this.#expiryMs) ? this.#lastStableOffset : Infinity
   }
 
   #isBefore(ms: number): boolean {

@@ -1,4 +1,4 @@
-// Runs the cut protocol on the active controller, with inter-broker RPCs: reads all end offsets and the metadata.
+// Reads the end offsets and the metadata for a cut (a consistent restore point), on the active controller.
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
 import { waitAtMost } from '@streambus/base/scheduling'
@@ -10,8 +10,8 @@ import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
 
-/** A broker that is slower would make the hold long. */
-const PING_MS = 1_000
+/** The timeout for checking a leader. A slower broker would pause transaction commits for too long. */
+const PING_TIMEOUT_MS = 1_000
 const PARTITIONS_PER_RPC = 2_000
 
 /** A partition as the metadata had it at one moment. */
@@ -28,7 +28,7 @@ export interface CutEnds {
   readonly atMs: number
   readonly brokerIds: readonly number[]
   readonly records: readonly MetadataRecord[]
-  /** All but those of `__transaction_state`: no transaction is open after a restore. */
+  /** All partitions except those of `__transaction_state`, because no transaction is open after a restore. */
   readonly partitions: readonly PartitionWithEnd[]
 }
 
@@ -36,25 +36,25 @@ export interface ReadEndsOptions {
   readonly term: ControllerTerm
   readonly attemptId: string
   readonly backupOf: (partition: PartitionSnapshot) => PartitionBackup
-  /** Called in the turn in which the cut's metadata is read. */
+  /** Called synchronously when the metadata for the restore point is read. */
   readonly onMetadata: () => void
 }
 
 /** The commits whose markers are not replicated yet, by partition name. */
 type PendingCommits = ReadonlyMap<string, readonly PendingCommit[]>
 
-/** Rejects if holding commits would be in vain, because a partition has no leader or a leader does not respond. */
+/** Rejects if a partition has no leader or a leader does not respond, so that commits are not paused needlessly. */
 export async function checkLeaders({ image, clock, call }: ControllerTerm): Promise<void> {
   const leaders = new Set(partitionsOf(image).map(({ leaderId }) => leaderId))
   await allSettled(
     Array.from(leaders, async leader => {
-      if ((await waitAtMost(clock, PING_MS, call(leader, 'pinEnds', '', []))) === undefined)
-        throw new Error(`broker ${leader} does not respond within ${PING_MS} ms`)
+      if ((await waitAtMost(clock, PING_TIMEOUT_MS, call(leader, 'pinEnds', '', []))) === undefined)
+        throw new Error(`broker ${leader} does not respond within ${PING_TIMEOUT_MS} ms`)
     })
   )
 }
 
-/** Leaves the partitions pinned. Rejects if the ends may be inconsistent. */
+/** Reads the end offsets and leaves the logs protected from cleanup. Rejects if the offsets may be inconsistent. */
 export async function readEnds(options: ReadEndsOptions): Promise<CutEnds> {
   const { term } = options
   const atMs = Math.floor(term.clock.wallMs())
@@ -67,32 +67,33 @@ function cutRequests(
 ): CutRequests<PartitionSnapshot, PartitionWithEnd, Pick<CutEnds, 'records' | 'brokerIds'>> {
   const { term, attemptId } = options
   const { image, clock, call } = term
-  const expired = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
+  const timeoutError = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
   let pendingCommits: PendingCommits = new Map()
   let isReleased = false
   const release = async (brokerIds: readonly number[]): Promise<void> => {
     isReleased = true
     const wereHeld = await Promise.all(brokerIds.map(id => call(id, 'releaseForCut', attemptId)))
-    if (wereHeld.includes(false)) throw expired
+    if (wereHeld.includes(false)) throw timeoutError
   }
   return {
     label: 'cut',
     async hold(coordinators) {
-      const pending = await Promise.all(
+      const commitsPerBroker = await Promise.all(
         Array.from(coordinators, ([id, expected]) => holdCommits(options, id, expected))
       )
-      pendingCommits = Map.groupBy(pending.flat(), ({ topic, index }) => `${topic}-${index}`)
+      pendingCommits = Map.groupBy(commitsPerBroker.flat(), ({ topic, index }) => `${topic}-${index}`)
     },
     release,
     abandon: brokerIds => void release(brokerIds).catch(() => {}),
-    withDeadline: async requests => (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(expired),
+    withDeadline: async requests =>
+      (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(timeoutError),
     async readEnds(partitions) {
       // A step that runs after the deadline would replace the pins of the next attempt.
-      if (isReleased) throw expired
+      if (isReleased) throw timeoutError
       return pinEnds(options, partitions, pendingCommits)
     },
     async readMetadata() {
-      if (isReleased) throw expired
+      if (isReleased) throw timeoutError
       const records = [...image.records()]
       const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
       const partitions = partitionsOf(image)
@@ -109,12 +110,12 @@ function cutRequests(
 async function holdCommits(
   { term, attemptId }: ReadEndsOptions,
   brokerId: number,
-  expected: readonly PartitionSnapshot[]
+  expectedPartitions: readonly PartitionSnapshot[]
 ): Promise<readonly PendingCommit[]> {
   const { shards, pendingCommits } = await term.call(brokerId, 'holdForCut', attemptId)
-  requireLoaded(expected, shards)
-  // A deposed coordinator's pending commits may have been completed, and followed by other transactions.
-  if (shards.length > expected.length)
+  requireLoaded(expectedPartitions, shards)
+  // A former coordinator's pending commits may have been completed, and followed by other transactions.
+  if (shards.length > expectedPartitions.length)
     throw new Error(`broker ${brokerId} still has a transaction coordinator that has moved`)
   return pendingCommits
 }
@@ -132,9 +133,9 @@ async function pinEnds(
     return { topicId: topic.id, index, leaderEpoch, committingProducerIds, keptOffset, lastEpoch }
   }
   const requests: Promise<PartitionWithEnd[]>[] = []
-  for (const [leader, led] of Map.groupBy(partitions, partition => partition.leaderId)) {
-    for (let from = 0; from < led.length; from += PARTITIONS_PER_RPC) {
-      const page = led.slice(from, from + PARTITIONS_PER_RPC)
+  for (const [leader, leaderPartitions] of Map.groupBy(partitions, partition => partition.leaderId)) {
+    for (let from = 0; from < leaderPartitions.length; from += PARTITIONS_PER_RPC) {
+      const page = leaderPartitions.slice(from, from + PARTITIONS_PER_RPC)
       const ends = term.call(leader, 'pinEnds', attemptId, page.map(queryOf))
       requests.push(ends.then(all => page.map((partition, at) => ({ ...partition, end: all[at] as PartitionEnd }))))
     }
@@ -144,14 +145,14 @@ async function pinEnds(
 
 /** Throws if a partition has no leader. */
 function partitionsOf(image: MetadataImage): PartitionSnapshot[] {
-  const all = Array.from(image.topics()).flatMap(topic =>
+  const partitions = Array.from(image.topics()).flatMap(topic =>
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
       const remote = image.remote.logOf(topic.id, index)
       return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, remote }
     })
   )
-  const [first, ...others] = all.filter(({ leaderId }) => leaderId < 0)
-  if (first === undefined) return all
+  const [first, ...others] = partitions.filter(({ leaderId }) => leaderId < 0)
+  if (first === undefined) return partitions
   const subject = others.length === 0 ? `${nameOf(first)} has` : `${nameOf(first)} and ${others.length} more have`
   throw new Error(`${subject} no leader: start a broker that has a replica, or delete the topic`)
 }

@@ -1,11 +1,11 @@
-// A compact description of the remote segments that a cut lists: runs of their sequences, usually one per partition.
+// Stores the remote segments of a restore point as runs of consecutive sequence numbers, usually one per partition.
 import type { Cut, PartitionId } from '@streambus/tiered-storage'
 import type { RemoteTable } from '../../metadata/remote-table.ts'
 
 /** By topic id and partition index: the first and last sequence of each run. */
 export type SegmentRuns = ReadonlyMap<string, ReadonlyMap<number, readonly number[]>>
 
-/** By topic id: index, first and last sequence of each run. Retained cuts keep this form, which is much smaller. */
+/** The compact form for retained restore points. By topic id: (partition, first sequence, last sequence) triples. */
 export type PackedRuns = ReadonlyMap<string, Uint32Array>
 
 export function segmentRunsOf(remote: RemoteTable): SegmentRuns {
@@ -22,18 +22,20 @@ export function segmentRunsOf(remote: RemoteTable): SegmentRuns {
 }
 
 export function packedRunsOf({ topics }: Cut): PackedRuns {
-  const packed = topics.map(({ topicId, partitions }) => {
+  const topicRows = topics.map(({ topicId, partitions }) => {
     const rows = partitions.flatMap(({ segmentRuns = [] }, index) =>
       segmentRuns.flatMap((sequence, at) => (at % 2 === 0 ? [index, sequence] : [sequence]))
     )
     return [topicId, Uint32Array.from(rows)] as const
   })
-  return new Map(packed.filter(([, rows]) => rows.length > 0))
+  return new Map(topicRows.filter(([, rows]) => rows.length > 0))
 }
 
 export function isInRuns(runs: SegmentRuns, { topicId, index, sequence }: PartitionId & { sequence: number }): boolean {
-  const own = runs.get(topicId)?.get(index) ?? []
-  return own.some((first, at) => at % 2 === 0 && first <= sequence && sequence <= (own[at + 1] as number))
+  const partitionRuns = runs.get(topicId)?.get(index) ?? []
+  return partitionRuns.some(
+    (first, at) => at % 2 === 0 && first <= sequence && sequence <= (partitionRuns[at + 1] as number)
+  )
 }
 
 export function isInPackedRuns(runs: PackedRuns, segment: PartitionId & { sequence: number }): boolean {
