@@ -5,13 +5,13 @@ import { useEffect, useState } from 'preact/hooks'
 /** Why the broker is unavailable; null while it responds. Pages keep their last data meanwhile. */
 export const unavailableReason = signal<string | null>(null)
 
-const TOKEN = 'streambus-token'
+const TOKEN_STORAGE_KEY = 'streambus-token'
 /** The admin token, which is kept only until this browser tab is closed. */
-export const token = signal(sessionStorage.getItem(TOKEN) ?? '')
+export const token = signal(sessionStorage.getItem(TOKEN_STORAGE_KEY) ?? '')
 
 export function useToken(value: string): void {
-  if (value === '') sessionStorage.removeItem(TOKEN)
-  else sessionStorage.setItem(TOKEN, value)
+  if (value === '') sessionStorage.removeItem(TOKEN_STORAGE_KEY)
+  else sessionStorage.setItem(TOKEN_STORAGE_KEY, value)
   token.value = value
 }
 
@@ -31,23 +31,23 @@ class UnavailableError extends Error {}
 /** Status 502 or 504 from a reverse proxy, which may have forwarded the request. */
 class GatewayError extends Error {}
 
-const UNREACHABLE = 'The broker is unreachable.'
+const UNREACHABLE_MESSAGE = 'The broker is unreachable.'
 
 /** The error to show for a failed request. */
 export function requestErrorOf(error: unknown): ResponseError {
   if (error instanceof ResponseError) return error
-  return new ResponseError(503, error instanceof UnavailableError ? error.message : UNREACHABLE)
+  return new ResponseError(503, error instanceof UnavailableError ? error.message : UNREACHABLE_MESSAGE)
 }
 
 /** The error to show for a failed change. Without a response from the broker, its outcome is unknown. */
 export function changeErrorOf(error: unknown): ResponseError {
   if (error instanceof ResponseError || error instanceof UnavailableError) return requestErrorOf(error)
-  return new ResponseError(503, `${UNREACHABLE} The change may have been applied: check before you retry.`)
+  return new ResponseError(503, `${UNREACHABLE_MESSAGE} The change may have been applied: check before you retry.`)
 }
 
 /** Reports the failure of a request that will be retried. */
 export function reportUnavailable(error: unknown): void {
-  unavailableReason.value = error instanceof UnavailableError ? error.message : UNREACHABLE
+  unavailableReason.value = error instanceof UnavailableError ? error.message : UNREACHABLE_MESSAGE
 }
 
 export interface RequestOptions {
@@ -57,13 +57,13 @@ export interface RequestOptions {
 }
 
 /** Rejects with `ResponseError` for an error response, and with another error if the broker is unavailable. */
-export async function request(path: string, { signal: aborted, body }: RequestOptions = {}): Promise<Response> {
+export async function request(path: string, { signal: abortSignal, body }: RequestOptions = {}): Promise<Response> {
   const headers = new Headers()
   if (token.value !== '') headers.set('Authorization', `Bearer ${token.value}`)
   if (body !== undefined) headers.set('Content-Type', 'application/json')
   const response = await fetch(`console/api/${path}`, {
     headers,
-    ...(aborted === undefined ? {} : { signal: aborted }),
+    ...(abortSignal === undefined ? {} : { signal: abortSignal }),
     ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) })
   })
   if (response.ok) {
@@ -95,35 +95,39 @@ export function refresh(): void {
   revision.value++
 }
 
-/** Polls `path` every `everyMs`, except while the tab is hidden. */
-export function usePolled<T>(path: string, everyMs: number): Polled<T> {
+/** Polls `path` every `intervalMs`, except while the tab is hidden. */
+export function usePolled<T>(path: string, intervalMs: number): Polled<T> {
   const [state, setState] = useState<Polled<T>>({ data: null, problem: null })
   useEffect(() => {
-    const stop = new AbortController()
+    const controller = new AbortController()
     let timer = 0
     const poll = async (): Promise<void> => {
       clearTimeout(timer)
-      if (!document.hidden) await pollOnce<T>(path, stop.signal, setState)
-      if (!stop.signal.aborted) timer = setTimeout(() => void poll(), everyMs)
+      if (!document.hidden) await pollOnce<T>(path, controller.signal, setState)
+      if (!controller.signal.aborted) timer = setTimeout(() => void poll(), intervalMs)
     }
     const pollIfVisible = (): void => void (document.hidden || poll())
     document.addEventListener('visibilitychange', pollIfVisible)
     void poll()
     return () => {
-      stop.abort()
+      controller.abort()
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', pollIfVisible)
     }
-  }, [path, everyMs, token.value, revision.value])
+  }, [path, intervalMs, token.value, revision.value])
   return state
 }
 
-async function pollOnce<T>(path: string, stopped: AbortSignal, found: (state: Polled<T>) => void): Promise<void> {
+async function pollOnce<T>(
+  path: string,
+  abortSignal: AbortSignal,
+  onResult: (state: Polled<T>) => void
+): Promise<void> {
   try {
-    found({ data: await requestJson<T>(path, { signal: stopped }), problem: null })
+    onResult({ data: await requestJson<T>(path, { signal: abortSignal }), problem: null })
   } catch (error) {
-    if (stopped.aborted) return
-    if (error instanceof ResponseError) found({ data: null, problem: error })
+    if (abortSignal.aborted) return
+    if (error instanceof ResponseError) onResult({ data: null, problem: error })
     else reportUnavailable(error)
   }
 }

@@ -16,7 +16,7 @@ const QUOTA_OPTIONS: Readonly<Record<string, string>> = {
   controller_mutation_rate: '--changes'
 }
 
-/** Null: the CLI has no such command, or a shell cannot pass a name. `user` commands prompt for the password. */
+/** Null if the CLI has no such command, or the change contains NUL. `user` commands prompt for the password. */
 export function changeCommand(change: AdminChange, bootstrap: string): string | null {
   const commands = subcommandsOf(change).map(words => `${program(bootstrap)} ${words}`)
   const input = change.kind === 'register-schema' ? `printf %s ${quoted(change.schema)} | ` : ''

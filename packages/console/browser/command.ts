@@ -10,15 +10,15 @@ export function consumeCommand(topic: string, query: URLSearchParams, bootstrap:
   const partition = query.get('partition') ?? ''
   if (partition !== '') words.push('-p', quoted(partition))
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
-  const find = query.get('find') ?? ''
+  const searchText = query.get('find') ?? ''
   if (kind === 'live') words.push('-o end --follow')
   else if (kind === 'offset') words.push('-o', quoted(value))
   else if (kind === 'time') words.push('-t', quoted(formatIsoTime(Number(value) || 0)))
   // A search reads the whole topic.
-  else if (kind !== 'oldest' && find === '') words.push('-o -100')
+  else if (kind !== 'oldest' && searchText === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)
-  return find === '' ? command : `${command} | grep -F -- ${quoted(find)}`
+  return searchText === '' ? command : `${command} | grep -F -- ${quoted(searchText)}`
 }
 
 /** The command that produces the same record; null if the CLI cannot express its headers. */
@@ -52,17 +52,17 @@ export function aclTestCommand(parameters: URLSearchParams, bootstrap: string): 
 
 /** The CLI's default bootstrap addresses. */
 const DEFAULT_BOOTSTRAP = ['127.0.0.1:9092', 'localhost:9092']
-/** A leading = is expanded by zsh. */
-const PLAIN = /^[\w.@%+:,/-][\w.@%+=:,/-]*$/
+/** Matches a word that needs no quoting. It must not start with =, which zsh expands. */
+const SHELL_SAFE_WORD = /^[\w.@%+:,/-][\w.@%+=:,/-]*$/
 /** A terminal would act on these when they are pasted. A line feed inside quotes is safe. */
-const CONTROL = /[^\n\x20-\x7e\u{80}-\u{10ffff}]/gu
+const CONTROL_CHARACTERS = /[^\n\x20-\x7e\u{80}-\u{10ffff}]/gu
 
-/** One shell word, whatever the text contains. */
+/** Quotes any text as a single shell word. */
 export function quoted(text: string): string {
-  if (PLAIN.test(text)) return text
-  if (text.search(CONTROL) === -1) return `'${text.replaceAll("'", `'\\''`)}'`
+  if (SHELL_SAFE_WORD.test(text)) return text
+  if (text.search(CONTROL_CHARACTERS) === -1) return `'${text.replaceAll("'", `'\\''`)}'`
   const hex = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
-  return `$'${text.replace(/[\\']/g, '\\$&').replace(CONTROL, hex)}'`
+  return `$'${text.replace(/[\\']/g, '\\$&').replace(CONTROL_CHARACTERS, hex)}'`
 }
 
 /** `streambus`, with the broker's address unless it is the default. */

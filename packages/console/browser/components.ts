@@ -63,20 +63,20 @@ interface CommandProps {
 
 export function Command({ text, label = 'Equivalent command:' }: CommandProps): VNode {
   const code = useRef<HTMLElement>(null)
-  const [last, setLast] = useState({ text: '', outcome: '' })
+  const [lastCopy, setLastCopy] = useState({ text: '', outcome: '' })
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text)
-      setLast({ text, outcome: 'Copied' })
+      setLastCopy({ text, outcome: 'Copied' })
     } catch {
       // Browsers offer the clipboard only over HTTPS and on localhost.
       if (code.current !== null) getSelection()?.selectAllChildren(code.current)
-      setLast({ text, outcome: 'Selected: press Ctrl-C' })
+      setLastCopy({ text, outcome: 'Selected: press Ctrl-C' })
     }
   }
   return html`<div class="command">
     <span class="soft">${label}</span> <code ref=${code}>${text}</code>
-    <button type="button" onClick=${copy}>${last.text === text ? last.outcome : 'Copy'}</button>
+    <button type="button" onClick=${copy}>${lastCopy.text === text ? lastCopy.outcome : 'Copy'}</button>
   </div>`
 }
 
@@ -92,6 +92,7 @@ export function MatchCount({
   total
 }: Readonly<Record<'shown' | 'found' | 'total', number>>): VNode | null {
   if (shown === total) return null
-  const rest = shown < found ? ` Showing the first ${formatInteger(shown)}: narrow the search to see the others.` : ''
-  return html`<p class="soft">${formatInteger(found)} of ${formatInteger(total)} match.${rest}</p>`
+  const truncationNote =
+    shown < found ? ` Showing the first ${formatInteger(shown)}: narrow the search to see the others.` : ''
+  return html`<p class="soft">${formatInteger(found)} of ${formatInteger(total)} match.${truncationNote}</p>`
 }

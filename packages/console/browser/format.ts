@@ -1,8 +1,8 @@
 // Formats numbers, sizes and times.
 const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
-const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
-const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
-const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
+const COMPACT_FORMAT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
+const TIME_FORMAT = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
+const DAY_FORMAT = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
 
 /** The largest value of a Date. Producers set record timestamps, and some send nanoseconds. */
 const DATE_MS_MAX = 8.64e15
@@ -14,12 +14,12 @@ export function formatInteger(value: number): string {
   return INTEGER_FORMAT.format(value)
 }
 
-/** Null is never shown as a number. */
+/** Formats a number, or returns 'unknown' for null. */
 export function orUnknown(value: number | null, format: (value: number) => string = formatInteger): string {
   return value === null ? 'unknown' : format(value)
 }
 
-/** A sum over a topic's partitions, which leaves out the `offline` ones. */
+/** Marks a sum over a topic's partitions as a lower bound if some are offline, or as unknown if all are. */
 export function partialSum(
   text: string,
   { offline, partitions }: Readonly<Record<'offline' | 'partitions', number>>
@@ -29,30 +29,30 @@ export function partialSum(
 
 /** Formats a number compactly, such as '987' or '1.23M'. */
 export function formatCompact(value: number): string {
-  return value < 10 && value % 1 !== 0 ? value.toFixed(1).replace('.0', '') : SHORT.format(value)
+  return value < 10 && value % 1 !== 0 ? value.toFixed(1).replace('.0', '') : COMPACT_FORMAT.format(value)
 }
 
-/** '1.2 GB'; a KB is 1024 bytes. */
+/** Formats a size, such as '1.2 GB'. A KB is 1024 bytes. */
 export function bytes(value: number): string {
-  return sized(value, 1024)
+  return formatSize(value, 1024)
 }
 
 /** Like `bytes`, with a KB of 1000 bytes, which is the unit of quotas. */
 export function decimalBytes(value: number): string {
-  return sized(value, 1000)
+  return formatSize(value, 1000)
 }
 
-function sized(value: number, step: number): string {
+function formatSize(value: number, base: number): string {
   let unit = 0
-  let left = value
-  while (left >= 1000 && unit < UNITS.length - 1) {
-    left /= step
+  let amount = value
+  while (amount >= 1000 && unit < UNITS.length - 1) {
+    amount /= base
     unit++
   }
-  return `${unit === 0 || left >= 100 ? Math.round(left) : left.toFixed(1).replace('.0', '')} ${UNITS[unit]}`
+  return `${unit === 0 || amount >= 100 ? Math.round(amount) : amount.toFixed(1).replace('.0', '')} ${UNITS[unit]}`
 }
 
-/** From microseconds to days, with one unit: '0.4 ms', '12 s', '3 h'. */
+/** Formats a duration with a single unit, such as '0.40 ms', '12 s' or '3 h'. */
 export function duration(ms: number): string {
   if (ms < 1) return `${ms.toFixed(ms === 0 ? 0 : 2)} ms`
   if (ms < 1000) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
@@ -66,8 +66,8 @@ export function duration(ms: number): string {
 /** Time of day, with the date unless it is today's. */
 export function formatTime(ms: number, nowMs: number): string {
   if (!isDate(ms)) return formatIsoTime(ms)
-  const time = TIME.format(ms)
-  return DAY.format(ms) === DAY.format(nowMs) ? time : `${DAY.format(ms)}, ${time}`
+  const time = TIME_FORMAT.format(ms)
+  return DAY_FORMAT.format(ms) === DAY_FORMAT.format(nowMs) ? time : `${DAY_FORMAT.format(ms)}, ${time}`
 }
 
 /** Formats a timestamp as ISO 8601, or as a number if it is out of range. */

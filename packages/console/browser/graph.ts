@@ -7,9 +7,9 @@ import { html } from './html.ts'
 import { theme } from './theme.ts'
 
 const HEIGHT = 150
-const DAY = 24 * 3600
+const DAY_SECONDS = 24 * 3600
 /** The allowed intervals between ticks of the time axis, in seconds. */
-const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY, 2 * DAY]
+const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY_SECONDS, 2 * DAY_SECONDS]
 const AXIS_FONT = '11px system-ui, sans-serif'
 
 export interface Line {
@@ -30,24 +30,24 @@ export interface GraphProps {
 export function Graph({ title, lines, format, steps }: GraphProps): VNode {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
-  const [at, setAt] = useState<number | null>(null)
+  const [cursorIndex, setCursorIndex] = useState<number | null>(null)
   const data = dataOf(lines)
-  const latest = useRef(data)
-  latest.current = data
+  const latestData = useRef(data)
+  latestData.current = data
   useEffect(() => {
     let isUnmounted = false
     let remove = (): void => {}
     const draw = (Plot: typeof uPlot): void => {
       const element = container.current
       if (isUnmounted || element === null) return
-      const options = optionsOf(lines, { format, steps, width: element.clientWidth, onPoint: setAt })
-      const created = new Plot(options, latest.current, element)
-      plot.current = created
-      const resized = new ResizeObserver(() => created.setSize({ width: element.clientWidth, height: HEIGHT }))
-      resized.observe(element)
+      const options = optionsOf(lines, { format, steps, width: element.clientWidth, onPoint: setCursorIndex })
+      const chart = new Plot(options, latestData.current, element)
+      plot.current = chart
+      const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT }))
+      resizeObserver.observe(element)
       remove = () => {
-        resized.disconnect()
-        created.destroy()
+        resizeObserver.disconnect()
+        chart.destroy()
         plot.current = null
       }
     }
@@ -64,7 +64,7 @@ export function Graph({ title, lines, format, steps }: GraphProps): VNode {
     lines.map(({ points }) => points)
   )
   const legend = lines.map(({ label, color, points: { values } }) => {
-    const value = at === null ? undefined : values[at]
+    const value = cursorIndex === null ? undefined : values[cursorIndex]
     return html`<span class="legend">
       <i class=${`dot ${color.slice(2)}`}></i>${label}${' '}
       ${value === undefined || value === null ? null : html`<b>${format(value)}</b>`}
@@ -100,7 +100,7 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Pl
     legend: { show: false },
     cursor: { drag: { x: false, y: false }, y: false, points: { size: 7 } },
     padding: [8, 16, 0, 0],
-    scales: { y: { range: (_, __, highest) => [0, highest > 0 ? highest * 1.1 : 1] } },
+    scales: { y: { range: (_, __, maxValue) => [0, maxValue > 0 ? maxValue * 1.1 : 1] } },
     axes: [
       {
         ...axis,
@@ -137,7 +137,7 @@ function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: Pl
 function timeLabel(seconds: number, step: number): string {
   const date = new Date(seconds * 1000)
   const isMidnight = date.getHours() === 0 && date.getMinutes() === 0 && date.getSeconds() === 0
-  if (step >= DAY || isMidnight) return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
+  if (step >= DAY_SECONDS || isMidnight) return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
   return date.toLocaleTimeString('en-GB', {
     hour: '2-digit',
     minute: '2-digit',

@@ -21,7 +21,7 @@ import { openPalette, Palette } from './palette.ts'
 import { pageUrl, type Route, route } from './route.ts'
 import { switchTheme, theme } from './theme.ts'
 
-const AREAS = [
+const NAV_SECTIONS = [
   { name: 'Home', parts: [] },
   { name: 'Topics', parts: ['topics'] },
   { name: 'Groups', parts: ['groups'] },
@@ -35,15 +35,15 @@ const AREAS = [
 function App(): VNode {
   const { parts } = route.value
   const area = parts[0] ?? ''
-  useNavigationFocus(parts[1] ?? AREAS.find(({ parts: segments }) => segments[0] === parts[0])?.name ?? '')
+  useNavigationFocus(parts[1] ?? NAV_SECTIONS.find(({ parts: segments }) => segments[0] === parts[0])?.name ?? '')
   return html`
-    <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
+    <a class="skip" href="#main" onClick=${skipToContent}>Skip to content</a>
     <header class="bar">
       <a class="brand" href="#/"><img src="console/icon.svg" alt="" width="26" height="26" />StreamBus</a>
       <nav aria-label="Pages">
-        ${AREAS.map(({ name, parts: segments }) => {
-          const isHere = (segments[0] ?? '') === area
-          return html`<a href=${pageUrl(...segments)} aria-current=${isHere ? 'page' : undefined}>${name}</a>`
+        ${NAV_SECTIONS.map(({ name, parts: segments }) => {
+          const isCurrent = (segments[0] ?? '') === area
+          return html`<a href=${pageUrl(...segments)} aria-current=${isCurrent ? 'page' : undefined}>${name}</a>`
         })}
       </nav>
       <button class="search" type="button" onClick=${openPalette}>
@@ -100,7 +100,7 @@ function otherTheme(): string {
 }
 
 /** The URL fragment selects the page, so a plain anchor link would navigate away. */
-function skip(event: Event): void {
+function skipToContent(event: Event): void {
   event.preventDefault()
   focusContent()
 }

@@ -49,11 +49,11 @@ function Dialog(): VNode {
   const [text, setText] = useState('')
   const { entries, isFinal, missingBrokers } = useEntries(text)
   // The selected entry's id, because later results can shift its index. Null selects the first entry.
-  const [chosen, setChosen] = useState<string | null>(null)
-  const [isEntered, setEntered] = useState(false)
+  const [selectedId, setSelectedId] = useState<string | null>(null)
+  const [isEnterPending, setEnterPending] = useState(false)
   const index = Math.max(
     0,
-    entries.findIndex(entry => idOf(entry) === chosen)
+    entries.findIndex(entry => idOf(entry) === selectedId)
   )
   const close = (): void => {
     isOpen.value = false
@@ -65,24 +65,24 @@ function Dialog(): VNode {
   }
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
-    const next = entries[(index + (step ?? 0) + entries.length) % Math.max(1, entries.length)]
-    if (event.key === 'Enter') setEntered(true)
-    else if (step !== undefined) setChosen(next === undefined ? null : idOf(next))
+    const nextEntry = entries[(index + (step ?? 0) + entries.length) % Math.max(1, entries.length)]
+    if (event.key === 'Enter') setEnterPending(true)
+    else if (step !== undefined) setSelectedId(nextEntry === undefined ? null : idOf(nextEntry))
     else return
     event.preventDefault()
   }
   const onInput = (event: Event): void => {
     setText((event.currentTarget as HTMLInputElement).value)
-    setChosen(null)
-    setEntered(false)
+    setSelectedId(null)
+    setEnterPending(false)
   }
   // A layout effect opens the dialog before the next keystroke, so that no typed text is lost.
   useLayoutEffect(() => dialog.current?.showModal(), [])
   // If Enter is pressed before the search response arrives, wait for the response and open its first result.
-  const isSettled = isEntered && (isFinal || chosen !== null)
+  const isSettled = isEnterPending && (isFinal || selectedId !== null)
   useLayoutEffect(() => {
     if (!isSettled) return
-    setEntered(false)
+    setEnterPending(false)
     run(entries[index])
   }, [isSettled])
   const onClick = (event: Event): void => void (event.target === dialog.current && close())
@@ -122,34 +122,34 @@ interface Entries {
 }
 
 function useEntries(text: string): Entries {
-  const [found, setFound] = useState<{ readonly of: string | null; readonly names: Names }>({
+  const [results, setResults] = useState<{ readonly of: string | null; readonly names: Names }>({
     of: null,
     names: { topics: [], groups: [], queues: [], transactions: [], subjects: [], missingBrokers: [] }
   })
   useEffect(() => {
-    const stop = new AbortController()
+    const controller = new AbortController()
     const settle = (names?: Names): void => {
-      if (!stop.signal.aborted) setFound(before => ({ of: text, names: names ?? before.names }))
+      if (!controller.signal.aborted) setResults(before => ({ of: text, names: names ?? before.names }))
     }
     // Further typing aborts this request. If the request fails, the previous results are kept.
-    void requestJson<Names>(`names?find=${encodeURIComponent(text)}`, { signal: stop.signal }).then(settle, () =>
+    void requestJson<Names>(`names?find=${encodeURIComponent(text)}`, { signal: controller.signal }).then(settle, () =>
       settle()
     )
-    return () => stop.abort()
+    return () => controller.abort()
   }, [text])
   const isMatch = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase())
   // Filter again, because the response may belong to an earlier, shorter search text.
-  const to = (kind: string, area: string, all: readonly string[]): Entry[] =>
-    all.filter(isMatch).map(name => ({ kind, name, run: () => navigate(pageUrl(area, name)) }))
+  const entriesOf = (kind: string, area: string, candidates: readonly string[]): Entry[] =>
+    candidates.filter(isMatch).map(name => ({ kind, name, run: () => navigate(pageUrl(area, name)) }))
   const pages = PAGES.filter(({ name }) => isMatch(name))
-  const { topics, groups, queues, transactions, subjects, missingBrokers } = found.names
+  const { topics, groups, queues, transactions, subjects, missingBrokers } = results.names
   const entries = [
     ...pages,
-    ...to('topic', 'topics', topics),
-    ...to('group', 'groups', groups),
-    ...to('queue', 'queues', queues),
-    ...to('transaction', 'transactions', transactions),
-    ...to('schema', 'schemas', subjects)
+    ...entriesOf('topic', 'topics', topics),
+    ...entriesOf('group', 'groups', groups),
+    ...entriesOf('queue', 'queues', queues),
+    ...entriesOf('transaction', 'transactions', transactions),
+    ...entriesOf('schema', 'schemas', subjects)
   ]
-  return { entries, missingBrokers, isFinal: found.of === text || pages.length > 0 }
+  return { entries, missingBrokers, isFinal: results.of === text || pages.length > 0 }
 }

@@ -4,7 +4,7 @@ import type { Line, PartitionProblem, RecordJson } from '../src/records/record-j
 import { ResponseError, reportUnavailable, request, requestErrorOf, token } from './broker.ts'
 
 export interface Stream {
-  /** In display order. */
+  /** The records received so far, in display order. */
   readonly records: readonly RecordJson[]
   readonly done: number
   readonly total: number
@@ -24,7 +24,7 @@ const UNDECODABLE_MAX = 20
 const RETRY_MS = 1_000
 /** A longer cursor is sent in the body: nginx limits the request line to 8 KiB. */
 const URL_CURSOR_MAX = 2_000
-const EMPTY: Stream = {
+const INITIAL_STREAM: Stream = {
   records: [],
   done: 0,
   total: 0,
@@ -45,19 +45,19 @@ export interface Streaming extends Stream {
 export function useRecords(query: URLSearchParams): Streaming {
   const isLive = query.get('from') === 'live'
   const text = query.toString()
-  const [stream, setStream] = useState(EMPTY)
+  const [stream, setStream] = useState(INITIAL_STREAM)
   const [control, setControl] = useState<AbortController | null>(null)
   const read = (from: string): AbortController => {
-    const stop = new AbortController()
-    setControl(stop)
-    const update: Update = next => void (stop.signal.aborted || setStream(next))
-    void follow({ text, from, isLive }, stop.signal, update)
-    return stop
+    const controller = new AbortController()
+    setControl(controller)
+    const update: Update = next => void (controller.signal.aborted || setStream(next))
+    void readStream({ text, from, isLive }, controller.signal, update)
+    return controller
   }
   useEffect(() => {
-    setStream(EMPTY)
-    const stop = read(isLive ? 'end' : (query.get('from') ?? ''))
-    return () => stop.abort()
+    setStream(INITIAL_STREAM)
+    const controller = read(isLive ? 'end' : (query.get('from') ?? ''))
+    return () => controller.abort()
   }, [text, token.value])
   useEffect(() => () => control?.abort(), [control])
   return {
@@ -76,16 +76,16 @@ export function useRecords(query: URLSearchParams): Streaming {
 type Update = (next: (before: Stream) => Stream) => void
 
 /** A live tail reconnects with its last cursor. */
-async function follow(
+async function readStream(
   scan: { readonly text: string; readonly from: string; readonly isLive: boolean },
-  stopped: AbortSignal,
+  abortSignal: AbortSignal,
   update: Update
 ): Promise<void> {
   let { from } = scan
   do {
     try {
       let hasLine = false
-      for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, stopped))) {
+      for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, abortSignal))) {
         if ('problem' in line) throw new ResponseError(409, line.problem)
         hasLine = true
         from = line.cursor
@@ -93,17 +93,20 @@ async function follow(
       }
       if (!hasLine) throw new Error('the response is empty')
     } catch (error) {
-      if (stopped.aborted) return
+      if (abortSignal.aborted) return
       if (error instanceof ResponseError || !scan.isLive)
         return update(before => ({ ...before, isRunning: false, problem: requestErrorOf(error) }))
       reportUnavailable(error)
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
-  } while (scan.isLive && !stopped.aborted)
+  } while (scan.isLive && !abortSignal.aborted)
   update(before => ({ ...before, isRunning: false }))
 }
 
-function requestRecords({ text, from, isLive }: Parameters<typeof follow>[0], signal: AbortSignal): Promise<Response> {
+function requestRecords(
+  { text, from, isLive }: Parameters<typeof readStream>[0],
+  signal: AbortSignal
+): Promise<Response> {
   const query = new URLSearchParams(text)
   if (isLive) query.set('live', '1')
   if (from.length > URL_CURSOR_MAX) return request(`search?${query}`, { signal, body: { from } })
@@ -131,10 +134,10 @@ function withLine(before: Stream, line: Exclude<Line, { problem: string }>, isLi
 /** Parses newline-delimited JSON as it arrives. */
 export async function* linesOf<T>(response: Response): AsyncGenerator<T, void> {
   if (response.body === null) return
-  let rest = ''
+  let partialLine = ''
   for await (const chunk of response.body.pipeThrough(new TextDecoderStream())) {
-    const lines = (rest + chunk).split('\n')
-    rest = lines.pop() ?? ''
+    const lines = (partialLine + chunk).split('\n')
+    partialLine = lines.pop() ?? ''
     for (const line of lines) yield JSON.parse(line) as T
   }
 }

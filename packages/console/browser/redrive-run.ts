@@ -3,11 +3,11 @@ import type { RecordPosition, RedriveBody, RedriveLine, RedriveProgress } from '
 import { ResponseError, request, requestErrorOf } from './broker.ts'
 import { linesOf } from './record-stream.ts'
 
-/** Stop takes effect between two requests, so that the count is exact. */
-const REQUEST_MS = 2_000
+/** The duration of one request. The Stop button takes effect between requests, so that the count is exact. */
+const REQUEST_DURATION_MS = 2_000
 
 export interface Run {
-  /** The query parameters of its requests, with `to`. */
+  /** The query parameters of the redrive requests, including the target topic `to`. */
   readonly parameters: string
   /** `counting` and `counted` belong to a dry run, which also finds out what an interrupted redrive has written. */
   readonly phase: 'counting' | 'counted' | 'sending' | 'stopped' | 'done'
@@ -45,30 +45,30 @@ export function newRun(parameters: string, cursor: string | null = null): Run {
 
 /** The unfinished redrive of a topic in this browser. */
 export function savedRun(topic: string): Run | null {
-  const saved = JSON.parse(localStorage.getItem(storageKey(topic)) ?? 'null') as Pick<
+  const storedRun = JSON.parse(localStorage.getItem(storageKey(topic)) ?? 'null') as Pick<
     Run,
     'parameters' | 'cursor'
   > | null
-  return saved === null ? null : newRun(saved.parameters, saved.cursor)
+  return storedRun === null ? null : newRun(storedRun.parameters, storedRun.cursor)
 }
 
 export function forgetRun(topic: string): void {
   localStorage.removeItem(storageKey(topic))
 }
 
-export async function countRecords(begun: Run, { signal, isStopping, show }: RunControl): Promise<void> {
-  let run: Run = { ...begun, phase: 'counting', remaining: 0, isInterrupted: false, problem: null }
+export async function countRecords(initialRun: Run, { signal, isStopping, show }: RunControl): Promise<void> {
+  let run: Run = { ...initialRun, phase: 'counting', remaining: 0, isInterrupted: false, problem: null }
   let { cursor } = run
   show(run)
   try {
     for (let isAll = false; !isAll; ) {
       if (isStopping()) return show({ ...run, phase: 'stopped' })
-      const before = run.remaining
-      const body = { durationMs: REQUEST_MS, ...(cursor !== null && { cursor }) }
+      const previousCount = run.remaining
+      const body = { durationMs: REQUEST_DURATION_MS, ...(cursor !== null && { cursor }) }
       for await (const line of progressOf(`${run.parameters}&dry=1`, body, signal)) {
         ;({ cursor, isAll } = line)
         // The first cursor is the start of the counted records.
-        run = { ...run, cursor: run.cursor ?? cursor, remaining: before + line.sent, progress: line }
+        run = { ...run, cursor: run.cursor ?? cursor, remaining: previousCount + line.sent, progress: line }
         show(run)
       }
     }
@@ -79,20 +79,20 @@ export async function countRecords(begun: Run, { signal, isStopping, show }: Run
 }
 
 export async function sendRecords(
-  begun: Run,
+  initialRun: Run,
   { rate, skip }: { readonly rate: string; readonly skip: RecordPosition | null },
   { signal, isStopping, show }: RunControl
 ): Promise<void> {
-  const { parameters } = begun
+  const { parameters } = initialRun
   const topic = new URLSearchParams(parameters).get('topic') ?? ''
-  let run: Run = { ...begun, phase: 'sending', isStarted: true, isInterrupted: false, problem: null }
+  let run: Run = { ...initialRun, phase: 'sending', isStarted: true, isInterrupted: false, problem: null }
   const save = (): void => localStorage.setItem(storageKey(topic), JSON.stringify({ parameters, cursor: run.cursor }))
   show(run)
   try {
     save()
     for (let isAll = false; !isAll; ) {
       if (isStopping()) return show({ ...run, phase: 'stopped' })
-      const body = { cursor: run.cursor ?? '', durationMs: REQUEST_MS, ...(skip !== null && { skip }) }
+      const body = { cursor: run.cursor ?? '', durationMs: REQUEST_DURATION_MS, ...(skip !== null && { skip }) }
       for await (const line of progressOf(`${parameters}&rate=${rate}&dry=0`, body, signal)) {
         isAll = line.isAll
         run = { ...run, cursor: line.cursor, progress: line }

@@ -10,8 +10,8 @@ export interface Route {
 export const route = signal(parse(location.hash))
 
 /** Navigates to a page and adds an entry to the browser's history. */
-export function navigate(address: string): void {
-  location.hash = address
+export function navigate(url: string): void {
+  location.hash = url
 }
 
 /** Updates the query of the current URL without a history entry. An empty value removes a parameter. */
@@ -22,9 +22,9 @@ export function updateQuery(changes: Readonly<Record<string, string>>): void {
     else query.set(name, value)
   }
   const text = query.toString()
-  const address = `${pageUrl(...route.value.parts)}${text === '' ? '' : `?${text}`}`
-  history.replaceState(null, '', address)
-  route.value = parse(address)
+  const url = `${pageUrl(...route.value.parts)}${text === '' ? '' : `?${text}`}`
+  history.replaceState(null, '', url)
+  route.value = parse(url)
 }
 
 export function pageUrl(...parts: readonly string[]): string {
@@ -40,10 +40,10 @@ export function recordUrl(topic: string, partition: number, offset: number): str
 function parse(hash: string): Route {
   const [path = '', query = ''] = hash.replace(/^#\/?/, '').split(/\?(.*)/s)
   const parts = path.split('/').filter(part => part !== '')
-  return { parts: parts.map(decoded), query: new URLSearchParams(query) }
+  return { parts: parts.map(decodeSegment), query: new URLSearchParams(query) }
 }
 
-function decoded(part: string): string {
+function decodeSegment(part: string): string {
   try {
     return decodeURIComponent(part)
   } catch {

@@ -1,6 +1,6 @@
 // Computes a side-by-side diff of two texts.
 export interface Row {
-  /** Null: the other text has a line here that this one lacks. */
+  /** The line on each side of the diff. Null if only the other side has a line in this row. */
   readonly old: string | null
   readonly fresh: string | null
 }
@@ -8,41 +8,47 @@ export interface Row {
 /** The maximum number of line pairs to compare. Longer texts are shown without alignment. */
 const PAIRS_MAX = 4_000_000
 
-export function sideBySide(old: readonly string[], fresh: readonly string[]): Row[] {
+export function sideBySide(oldLines: readonly string[], newLines: readonly string[]): Row[] {
   const rows: Row[] = []
   let [left, right] = [0, 0]
-  for (const [inOld, inFresh] of [...sharedLines(old, fresh), [old.length, fresh.length] as const]) {
+  for (const [oldIndex, newIndex] of [
+    ...sharedLines(oldLines, newLines),
+    [oldLines.length, newLines.length] as const
+  ]) {
     // The lines between two common lines were changed, deleted or added.
-    while (left < inOld || right < inFresh) {
+    while (left < oldIndex || right < newIndex) {
       rows.push({
-        old: left < inOld ? (old[left++] ?? '') : null,
-        fresh: right < inFresh ? (fresh[right++] ?? '') : null
+        old: left < oldIndex ? (oldLines[left++] ?? '') : null,
+        fresh: right < newIndex ? (newLines[right++] ?? '') : null
       })
     }
-    if (inOld < old.length) rows.push({ old: old[left++] ?? '', fresh: fresh[right++] ?? '' })
+    if (oldIndex < oldLines.length) rows.push({ old: oldLines[left++] ?? '', fresh: newLines[right++] ?? '' })
   }
   return rows
 }
 
 /** The longest common subsequence, as pairs of line indexes. */
-function sharedLines(old: readonly string[], fresh: readonly string[]): (readonly [inOld: number, inFresh: number])[] {
-  if (old.length * fresh.length > PAIRS_MAX) return []
-  const width = fresh.length + 1
-  const lengths = new Uint32Array((old.length + 1) * width)
-  const at = (left: number, right: number): number => lengths[left * width + right] ?? 0
-  for (let left = old.length - 1; left >= 0; left--) {
-    for (let right = fresh.length - 1; right >= 0; right--) {
-      const isSame = old[left] === fresh[right]
+function sharedLines(
+  oldLines: readonly string[],
+  newLines: readonly string[]
+): (readonly [inOld: number, inFresh: number])[] {
+  if (oldLines.length * newLines.length > PAIRS_MAX) return []
+  const width = newLines.length + 1
+  const lengths = new Uint32Array((oldLines.length + 1) * width)
+  const lengthAt = (left: number, right: number): number => lengths[left * width + right] ?? 0
+  for (let left = oldLines.length - 1; left >= 0; left--) {
+    for (let right = newLines.length - 1; right >= 0; right--) {
+      const isSame = oldLines[left] === newLines[right]
       lengths[left * width + right] = isSame
-        ? at(left + 1, right + 1) + 1
-        : Math.max(at(left + 1, right), at(left, right + 1))
+        ? lengthAt(left + 1, right + 1) + 1
+        : Math.max(lengthAt(left + 1, right), lengthAt(left, right + 1))
     }
   }
-  const shared: (readonly [number, number])[] = []
-  for (let left = 0, right = 0; left < old.length && right < fresh.length; ) {
-    if (old[left] === fresh[right]) shared.push([left++, right++])
-    else if (at(left + 1, right) >= at(left, right + 1)) left++
+  const pairs: (readonly [number, number])[] = []
+  for (let left = 0, right = 0; left < oldLines.length && right < newLines.length; ) {
+    if (oldLines[left] === newLines[right]) pairs.push([left++, right++])
+    else if (lengthAt(left + 1, right) >= lengthAt(left, right + 1)) left++
     else right++
   }
-  return shared
+  return pairs
 }

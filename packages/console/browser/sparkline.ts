@@ -44,16 +44,16 @@ export function Sparkline({ points, span, title }: SparklineProps): VNode {
 
 /** Scaled from zero to the highest value. An unknown value leaves a gap. */
 function pathsOf({ times, values }: Points, { fromMs, toMs }: Span): { readonly line: string; readonly area: string } {
-  const highest = Math.max(1, ...values.map(value => value ?? 0))
+  const maxValue = Math.max(1, ...values.map(value => value ?? 0))
   const runs: string[][] = [[]]
   for (const [index, value] of values.entries()) {
     const x = (((times[index] ?? 0) - fromMs) / Math.max(1, toMs - fromMs)) * WIDTH
     if (value === null) runs.push([])
-    else runs.at(-1)?.push(`${x.toFixed(1)} ${(HEIGHT - 2 - (value / highest) * (HEIGHT - 4)).toFixed(1)}`)
+    else runs.at(-1)?.push(`${x.toFixed(1)} ${(HEIGHT - 2 - (value / maxValue) * (HEIGHT - 4)).toFixed(1)}`)
   }
-  const drawn = runs.filter(run => run.length > 1)
+  const segments = runs.filter(run => run.length > 1)
   return {
-    line: drawn.map(run => `M${run.join('L')}`).join(''),
-    area: drawn.map(run => `M${run.join('L')}V${HEIGHT}H${run[0]?.split(' ')[0]}Z`).join('')
+    line: segments.map(run => `M${run.join('L')}`).join(''),
+    area: segments.map(run => `M${run.join('L')}V${HEIGHT}H${run[0]?.split(' ')[0]}Z`).join('')
   }
 }

@@ -2,24 +2,24 @@
 import { signal } from '@preact/signals'
 
 const STORAGE_KEY = 'streambus-theme'
-const system = matchMedia('(prefers-color-scheme: dark)')
+const darkModeQuery = matchMedia('(prefers-color-scheme: dark)')
 
-export const theme = signal<'light' | 'dark'>(chosen())
+export const theme = signal<'light' | 'dark'>(currentTheme())
 
 export function switchTheme(): void {
   localStorage.setItem(STORAGE_KEY, theme.value === 'dark' ? 'light' : 'dark')
   applyTheme()
 }
 
-function chosen(): 'light' | 'dark' {
+function currentTheme(): 'light' | 'dark' {
   const choice = localStorage.getItem(STORAGE_KEY)
-  return choice === 'light' || choice === 'dark' ? choice : system.matches ? 'dark' : 'light'
+  return choice === 'light' || choice === 'dark' ? choice : darkModeQuery.matches ? 'dark' : 'light'
 }
 
 function applyTheme(): void {
-  theme.value = chosen()
+  theme.value = currentTheme()
   document.documentElement.dataset['theme'] = theme.value
 }
 
-system.addEventListener('change', applyTheme)
+darkModeQuery.addEventListener('change', applyTheme)
 applyTheme()

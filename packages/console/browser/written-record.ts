@@ -8,10 +8,10 @@ export interface RecordTexts {
   readonly headers: string
 }
 
-type Parts = Pick<RecordJson, 'key' | 'value' | 'headers'>
+type RecordFields = Pick<RecordJson, 'key' | 'value' | 'headers'>
 
 /** The record's fields as a browser form stores them: without \r, and with the key on one line. */
-export function textsOf({ key, value, headers }: Parts): RecordTexts {
+export function textsOf({ key, value, headers }: RecordFields): RecordTexts {
   const lines = headers.map(
     ({ name, value: field }) => `${name}: ${withLfEndings(field?.text ?? '').replaceAll('\n', '\n ')}`
   )
@@ -22,20 +22,23 @@ export function textsOf({ key, value, headers }: Parts): RecordTexts {
   }
 }
 
-/** `edited`: null for a new record. Unchanged fields keep their bytes, even those that a form cannot show. */
-export function producedOf(typed: RecordTexts, edited: Parts | null): Pick<ProduceBody, 'key' | 'value' | 'headers'> {
+/** `original` is null for a new record. Unchanged fields keep their bytes, even those that a form cannot show. */
+export function producedOf(
+  formTexts: RecordTexts,
+  original: RecordFields | null
+): Pick<ProduceBody, 'key' | 'value' | 'headers'> {
   // An empty key field means a null key.
-  const fresh = { key: typed.key || null, value: typed.value, headers: headersOf(typed.headers) }
-  if (edited === null) return fresh
-  const shown = textsOf(edited)
-  const { key, value, headers } = edited
+  const formRecord = { key: formTexts.key || null, value: formTexts.value, headers: headersOf(formTexts.headers) }
+  if (original === null) return formRecord
+  const originalTexts = textsOf(original)
+  const { key, value, headers } = original
   return {
-    key: typed.key === shown.key ? (key?.text ?? null) : fresh.key,
-    value: typed.value === shown.value ? (value?.text ?? null) : fresh.value,
+    key: formTexts.key === originalTexts.key ? (key?.text ?? null) : formRecord.key,
+    value: formTexts.value === originalTexts.value ? (value?.text ?? null) : formRecord.value,
     headers:
-      typed.headers === shown.headers
+      formTexts.headers === originalTexts.headers
         ? headers.map(({ name, value: field }) => ({ name, value: field?.text ?? null }))
-        : fresh.headers
+        : formRecord.headers
   }
 }
 

@@ -124,23 +124,23 @@ export function accessVerdict({ access }: AccessSources, query: URLSearchParams)
  */
 async function searchRows<Row>(
   host: TimeSliceHost,
-  all: Iterable<Row>,
+  allRows: Iterable<Row>,
   find: string,
   textsOf: (row: Row) => readonly string[]
 ): Promise<SearchResult<Row>> {
   const yieldIfDue = timeSlicer(host)
   const searchText = find.toLowerCase()
   let matches: { readonly row: Row; readonly order: string }[] = []
-  const first = (): typeof matches => matches.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
+  const firstMatches = (): typeof matches => matches.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
   let [found, total] = [0, 0]
-  for (const row of all) {
+  for (const row of allRows) {
     await yieldIfDue()
     total++
     const texts = textsOf(row)
     if (!texts.some(text => text.toLowerCase().includes(searchText))) continue
     found++
     matches.push({ row, order: texts.join('\0') })
-    if (matches.length >= 2 * ROWS_MAX) matches = first()
+    if (matches.length >= 2 * ROWS_MAX) matches = firstMatches()
   }
-  return { rows: first().map(({ row }) => row), found, total }
+  return { rows: firstMatches().map(({ row }) => row), found, total }
 }

@@ -1,4 +1,4 @@
-// What the console reads of the broker that serves it. The broker's own views extend these types.
+// The broker state that the console reads. The broker's own views extend these types.
 import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 
 export interface CheckFacts {
@@ -115,7 +115,7 @@ export interface PartitionFacts {
 export interface TopicFacts {
   readonly name: string
   readonly isInternal: boolean
-  /** The topic's own settings. */
+  /** The topic's config overrides. */
   readonly configs: ReadonlyMap<string, string>
   readonly partitions: readonly PartitionFacts[]
 }
@@ -175,7 +175,7 @@ export interface UploadLag {
 export interface RemoteLogFacts {
   readonly sizeBytes: number
   readonly localStartOffset: number
-  /** A null value means unknown. */
+  /** Null if the upload lag is unknown. */
   readonly uploadLag: UploadLag | null
 }
 

@@ -15,7 +15,7 @@ import type {
 
 /** Part of every response that several brokers contribute to. */
 export interface Completeness {
-  /** Brokers whose part is missing. Empty: the result is complete. */
+  /** The ids of the brokers that did not respond. Empty if the result is complete. */
   readonly missingBrokers: readonly number[]
 }
 
@@ -24,7 +24,7 @@ export interface ClusterResult<T> extends Completeness {
 }
 
 export interface ClusterPartitionFacts extends PartitionFacts {
-  /** The leader's log. Null: the partition is offline, or its leader is missing. */
+  /** The leader's log. Null: the partition is offline, or its leader did not respond. */
   readonly log: LogFacts | null
 }
 
@@ -96,7 +96,7 @@ export interface BrokerSources {
 }
 
 export function singleBrokerSource({ facts, totals, checks }: BrokerSources): ClusterSource {
-  const complete = <T>(value: T): ClusterResult<T> => ({ value, missingBrokers: [] })
+  const completeResult = <T>(value: T): ClusterResult<T> => ({ value, missingBrokers: [] })
   const withLogs = (topic: TopicFacts): ClusterTopicFacts => ({
     ...topic,
     partitions: topic.partitions.map(partition => ({ ...partition, log: partition.local }))
@@ -118,11 +118,11 @@ export function singleBrokerSource({ facts, totals, checks }: BrokerSources): Cl
     }))
   })
   return {
-    groups: async () => complete(await facts.groups()),
-    group: async id => complete(await facts.group(id)),
-    groupDetails: async id => complete(await facts.group(id)),
-    topics: async names => complete(names.flatMap(name => facts.topic(name) ?? []).map(withLogs)),
-    transactions: async () => complete({ all: [...facts.transactions()], hanging: facts.hangingTransactions() }),
-    brokers: async () => complete([await report()])
+    groups: async () => completeResult(await facts.groups()),
+    group: async id => completeResult(await facts.group(id)),
+    groupDetails: async id => completeResult(await facts.group(id)),
+    topics: async names => completeResult(names.flatMap(name => facts.topic(name) ?? []).map(withLogs)),
+    transactions: async () => completeResult({ all: [...facts.transactions()], hanging: facts.hangingTransactions() }),
+    brokers: async () => completeResult([await report()])
   }
 }

@@ -10,7 +10,7 @@ import type {
 import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
 
 export interface ClusterPage extends ClusterSummary, Completeness {
-  /** One for each broker that responded. */
+  /** One report for each broker that responded. */
   readonly reports: readonly BrokerReportFacts[]
   readonly brokerId: number
   readonly version: string
@@ -61,8 +61,8 @@ export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowM
     status: facts.status(),
     upMs: nowMs - facts.startedWallMs,
     counts: { topics, partitions },
-    listeners: listeners.map(({ name, host: bound, port, isListening, connections, connectionsMax }) => {
-      const address = `${bound.includes(':') ? `[${bound}]` : bound}:${port}`
+    listeners: listeners.map(({ name, host: boundHost, port, isListening, connections, connectionsMax }) => {
+      const address = `${boundHost.includes(':') ? `[${boundHost}]` : boundHost}:${port}`
       return { name, address, isListening, connections, connectionsMax }
     }),
     quorum: facts.quorum(),

@@ -26,7 +26,7 @@ import { transactionList, transactionPage } from './transactions.ts'
  * The Content-Security-Policy allows only the console's own files, so markup in a record has no effect even if a page
  * inserts it by mistake.
  */
-const POLICY = [
+const CSP = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
@@ -37,10 +37,10 @@ const POLICY = [
   "frame-ancestors 'none'"
 ].join('; ')
 
-const PAGE_HEADERS = { 'Content-Security-Policy': POLICY, 'Referrer-Policy': 'no-referrer' }
-const FILES = '/console/'
-const DATA = '/console/api/'
-const CLUSTER_DATA: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
+const PAGE_HEADERS = { 'Content-Security-Policy': CSP, 'Referrer-Policy': 'no-referrer' }
+const ASSET_PREFIX = '/console/'
+const API_PREFIX = '/console/api/'
+const CLUSTER_ROUTES: ReadonlySet<string> = new Set(['cluster', 'access', 'verdict'])
 
 export interface ConsoleSources
   extends Omit<HomeSources & TopicSources, 'cluster'>,
@@ -122,16 +122,16 @@ export class ConsoleApi {
   async handle(request: ConsoleRequest): Promise<ConsoleResponse> {
     const { path, acceptEncoding } = request
     // The page's URLs are relative to the root.
-    if (path === `${FILES}index.html`)
-      return { ...errorResponse(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
-    if (!path.startsWith(DATA)) return this.#file(path.slice(FILES.length), acceptEncoding)
+    if (path === `${ASSET_PREFIX}index.html`)
+      return { ...errorResponse(ASSET_PREFIX, 302, 'The console is at /.'), headers: { Location: '../' } }
+    if (!path.startsWith(API_PREFIX)) return this.#file(path.slice(ASSET_PREFIX.length), acceptEncoding)
     // A broker that is starting or stopping would appear to have lost its topics.
     const status = this.#sources.facts.status()
-    if (status !== 'running') return errorResponse(DATA, 503, `The broker is ${status}.`)
-    const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? (this.#sources.clusterRefusal?.() ?? null) : null
-    if (forbidden !== null) return errorResponse(DATA, 403, forbidden)
-    const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
-    if (handler === undefined) return errorResponse(DATA, 404, 'The console has no such route.')
+    if (status !== 'running') return errorResponse(API_PREFIX, 503, `The broker is ${status}.`)
+    const denial = CLUSTER_ROUTES.has(path.slice(API_PREFIX.length)) ? (this.#sources.clusterRefusal?.() ?? null) : null
+    if (denial !== null) return errorResponse(API_PREFIX, 403, denial)
+    const handler = this.#handlers.get(`${request.method} ${path.slice(API_PREFIX.length)}`)
+    if (handler === undefined) return errorResponse(API_PREFIX, 404, 'The console has no such route.')
     try {
       return await handler(request)
     } catch (error) {
@@ -143,7 +143,7 @@ export class ConsoleApi {
 
   async #file(name: string, acceptEncoding = ''): Promise<ConsoleResponse> {
     const asset = await this.#assets.find(name)
-    if (asset === null) return errorResponse(FILES, 404, 'The console has no such file.')
+    if (asset === null) return errorResponse(ASSET_PREFIX, 404, 'The console has no such file.')
     const { contentType, plain, gzipped } = asset
     const isGzipped = /\bgzip\b/.test(acceptEncoding)
     const headers = { ...PAGE_HEADERS, Vary: 'Accept, Accept-Encoding' }
@@ -153,19 +153,19 @@ export class ConsoleApi {
       text: '',
       pieces: [isGzipped ? gzipped : plain],
       headers: isGzipped ? { ...headers, 'Content-Encoding': 'gzip' } : headers,
-      route: FILES
+      route: ASSET_PREFIX
     }
   }
 }
 
 /** Defines a GET route that needs no trust check, because it returns only names and statistics. */
 function getRoute(name: string, read: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
-  const route = `${DATA}${name}`
+  const route = `${API_PREFIX}${name}`
   return [
     `GET ${name}`,
     async ({ query }) => {
-      const found = await read(query)
-      return found === null ? errorResponse(route, 404, 'Not found. It may have been deleted.') : json(route, found)
+      const data = await read(query)
+      return data === null ? errorResponse(route, 404, 'Not found. It may have been deleted.') : json(route, data)
     }
   ]
 }

@@ -43,7 +43,7 @@ const HIGH_LAG_SECONDS = 60
 export const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
 const FULL_ERROR_MS = 4 * 3_600_000
-/** A shorter history of free space gives no forecast. */
+/** The minimum span of free-space samples that a disk-full forecast needs. */
 const FREE_SPAN_MS_MIN = 10 * 60_000
 
 const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: string }>> = {
@@ -69,7 +69,7 @@ const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: s
 export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
   const { free, groups, hanging, offline, unknownGroups } = snapshot
   const stalledFirst = groups.toSorted((a, b) => Number(isStalled(b)) - Number(isStalled(a)))
-  const found = [
+  const allFindings = [
     ...offlineFindings(offline),
     ...healthFindings(snapshot),
     ...brokerFindings(snapshot),
@@ -79,24 +79,24 @@ export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
     ...stalledFirst.flatMap(groupFindings),
     ...(snapshot.queueFindings ?? [])
   ]
-  return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
+  return allFindings.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }
 
 /** One finding for each failing check, however many brokers report it. */
 function healthFindings({ reports, brokers }: ClusterSnapshot): Finding[] {
-  const failing = reports.flatMap(({ id, checks }) =>
+  const failingChecks = reports.flatMap(({ id, checks }) =>
     checks.flatMap(check => (check.state === 'ok' ? [] : { ...check, id }))
   )
   return Array.from(
-    Map.groupBy(failing, ({ name }) => name),
-    ([name, all]) => {
+    Map.groupBy(failingChecks, ({ name }) => name),
+    ([name, results]) => {
       const sentences = Array.from(
-        Map.groupBy(all, ({ message }) => message.replace(/\.$/, '')),
-        ([message, same]) =>
-          brokers.length > 1 ? `${brokersText(same.map(({ id }) => id))}: ${message}.` : `${message}.`
+        Map.groupBy(results, ({ message }) => message.replace(/\.$/, '')),
+        ([message, sameMessage]) =>
+          brokers.length > 1 ? `${brokersText(sameMessage.map(({ id }) => id))}: ${message}.` : `${message}.`
       )
       return {
-        severity: all.some(({ state }) => state === 'error') ? 'error' : 'warning',
+        severity: results.some(({ state }) => state === 'error') ? 'error' : 'warning',
         ...(CHECKS[name] ?? { title: `The check “${name}” fails`, next: 'Check the broker’s log.' }),
         text: sentences.join(' '),
         page: name === 'storage' ? '#/topics?sort=size' : '#/cluster',
@@ -121,31 +121,33 @@ function offlineFindings(count: number): Finding[] {
 }
 
 function brokerFindings({ brokers, reports, missingBrokers }: ClusterSnapshot): Finding[] {
-  const down = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
-  const unresponsive = missingBrokers.filter(id => !down.includes(id))
+  const fencedIds = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
+  const unresponsiveIds = missingBrokers.filter(id => !fencedIds.includes(id))
   const { underReplicated, underMinIsr } = replicasOf(reports)
-  const common = { page: '#/cluster', record: null }
+  const commonFields = { page: '#/cluster', record: null }
   const findings: Finding[] = []
-  if (down.length > 0 || underReplicated > 0) {
-    const rejecting =
+  if (fencedIds.length > 0 || underReplicated > 0) {
+    const minIsrText =
       underMinIsr > 0 ? ` ${partitionsAre(underMinIsr)} below min.insync.replicas and reject acks=all.` : ''
     findings.push({
-      ...common,
+      ...commonFields,
       severity: underMinIsr > 0 ? 'error' : 'warning',
       title:
-        down.length > 0 ? `${brokersText(down)} ${down.length === 1 ? 'is' : 'are'} down` : 'Replicas are out of sync',
-      text: `${partitionsAre(underReplicated)} under-replicated.${rejecting}`,
+        fencedIds.length > 0
+          ? `${brokersText(fencedIds)} ${fencedIds.length === 1 ? 'is' : 'are'} down`
+          : 'Replicas are out of sync',
+      text: `${partitionsAre(underReplicated)} under-replicated.${minIsrText}`,
       next:
-        down.length > 0
+        fencedIds.length > 0
           ? 'Restart it with its data, or replace it.'
           : 'Followers catch up unless a disk or the network is too slow.'
     })
   }
-  if (unresponsive.length > 0) {
+  if (unresponsiveIds.length > 0) {
     findings.push({
-      ...common,
+      ...commonFields,
       severity: 'warning',
-      title: `${brokersText(unresponsive)} did not respond`,
+      title: `${brokersText(unresponsiveIds)} did not respond`,
       text: 'Groups, transactions, traffic and problems may be missing from this page.',
       next: 'This is normal during a restart or an upgrade. Otherwise check the broker’s log and the network.'
     })
@@ -176,24 +178,24 @@ function partitionsAre(count: number): string {
  * Extrapolates the time until the fullest disk is full. Null if free space is not shrinking, or samples are too few.
  */
 export function fullInMs({ times, values }: Points): number | null {
-  const known = times.flatMap((timeMs, index) => {
+  const samples = times.flatMap((timeMs, index) => {
     const free = values[index]
     return free === null || free === undefined ? [] : [{ timeMs, free }]
   })
-  const first = known[0]
-  const last = known.at(-1)
+  const first = samples[0]
+  const last = samples.at(-1)
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < FREE_SPAN_MS_MIN) return null
-  const perMs = (first.free - last.free) / (last.timeMs - first.timeMs)
-  return perMs <= 0 ? null : last.free / perMs
+  const bytesPerMs = (first.free - last.free) / (last.timeMs - first.timeMs)
+  return bytesPerMs <= 0 ? null : last.free / bytesPerMs
 }
 
 function diskFindings(free: Points): Finding[] {
-  const leftMs = fullInMs(free)
-  if (leftMs === null || leftMs > FULL_WARNING_MS) return []
+  const remainingMs = fullInMs(free)
+  if (remainingMs === null || remainingMs > FULL_WARNING_MS) return []
   return [
     {
-      severity: leftMs < FULL_ERROR_MS ? 'error' : 'warning',
-      title: `A disk will be full in about ${durationText(leftMs)}`,
+      severity: remainingMs < FULL_ERROR_MS ? 'error' : 'warning',
+      title: `A disk will be full in about ${durationText(remainingMs)}`,
       text: 'The forecast uses the last hour. A broker with a full disk rejects producers.',
       next: 'Find the largest topic and shorten its retention, or add space.',
       page: '#/topics?sort=size',
@@ -226,12 +228,12 @@ function isStalled({ reason }: ExplainedGroup): boolean {
 function groupFindings({ facts, reason }: ExplainedGroup): Finding[] {
   const { groupId } = facts.group
   const page = `#/groups/${encodeURIComponent(groupId)}`
-  const lost = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
-  if (lost > 0) {
+  const lostRecords = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
+  if (lostRecords > 0) {
     return [
       {
         severity: 'error',
-        title: `${groupId} has missed ${lost.toLocaleString('en')} records`,
+        title: `${groupId} has missed ${lostRecords.toLocaleString('en')} records`,
         text: 'They were deleted by retention before the group read them.',
         next: 'Raise the topic’s retention.ms, then fix what slows the group down.',
         page,
@@ -259,11 +261,11 @@ function groupFindings({ facts, reason }: ExplainedGroup): Finding[] {
   const stalled = isStalled({ facts, reason })
   const hasHighLag = (facts.lagSeconds ?? 0) >= HIGH_LAG_SECONDS && !['catching-up', 'rewound'].includes(reason.kind)
   if (!stalled && !hasHighLag) return []
-  const behind = facts.lagSeconds === null ? '' : `, ${durationText(facts.lagSeconds * 1000)} behind`
+  const lagText = facts.lagSeconds === null ? '' : `, ${durationText(facts.lagSeconds * 1000)} behind`
   return [
     {
       severity: 'warning',
-      title: `${groupId}: ${reason.label}${behind}`,
+      title: `${groupId}: ${reason.label}${lagText}`,
       text: reason.text,
       next: reason.next,
       page: reason.kind === 'waiting' ? '#/transactions' : page,

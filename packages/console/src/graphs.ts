@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000
 export type Graphs = Readonly<Record<SeriesName, Points>> & { readonly isStored: boolean }
 export type LagGraphs = LagPoints & { readonly isStored: boolean }
 
-/** From the parameter `hours`. Default: one hour. */
+/** Returns the time range for the query parameter `hours`. Default: one hour. */
 export function rangeOf(query: URLSearchParams, nowMs: number): TimeRange {
   const spanMs = Number(query.get('hours')) * HOUR_MS
   return {
@@ -21,18 +21,18 @@ export function rangeOf(query: URLSearchParams, nowMs: number): TimeRange {
 
 export async function clusterGraphs(history: History, range: TimeRange): Promise<Graphs> {
   const { fromMs, toMs, pointsMax } = range
-  // Memory has the finer resolution.
+  // Prefer the in-memory history, which has a finer resolution than the archive.
   const isInMemory = toMs - fromMs <= DAY_MS
-  const stored = isInMemory ? null : ((await history.archive?.clusterPoints(range)) ?? null)
-  if (stored !== null) return { ...stored, isStored: true }
+  const archivedPoints = isInMemory ? null : ((await history.archive?.clusterPoints(range)) ?? null)
+  if (archivedPoints !== null) return { ...archivedPoints, isStored: true }
   const names = Object.keys(SERIES) as SeriesName[]
   const points = Object.fromEntries(names.map(name => [name, history.points(name, fromMs, toMs, pointsMax)]))
   return { ...(points as Record<SeriesName, Points>), isStored: isInMemory && history.archive !== null }
 }
 
 export async function lagGraphs(history: History, groupId: string, range: TimeRange): Promise<LagGraphs> {
-  const stored = (await history.archive?.lagPoints(groupId, range)) ?? null
-  if (stored !== null) return { ...stored, isStored: true }
+  const archivedPoints = (await history.archive?.lagPoints(groupId, range)) ?? null
+  if (archivedPoints !== null) return { ...archivedPoints, isStored: true }
   const lagSeconds = history.groupPoints(groupId, range.fromMs, range.toMs, range.pointsMax)
   return { lagSeconds, lag: { times: [], values: [] }, isStored: false }
 }

@@ -6,7 +6,7 @@ import { explain, type GroupRow, groupRowOf, mostLagging } from './home.ts'
 
 /** The maximum number of rows in a list. A search finds the others. */
 export const ROWS_MAX = 200
-/** Explaining a group's lag costs an RPC to its coordinator. */
+/** The maximum number of groups whose lag is diagnosed. Each costs an RPC to its coordinator. */
 const EXPLAINED_MAX = 50
 
 export interface GroupSources {
@@ -57,21 +57,25 @@ export interface GroupPage extends GroupRow, Completeness {
 /** The groups whose id contains `find`, by descending lag. */
 export async function groupList({ cluster, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
   const nowMs = wallMs()
-  const { value: all, missingBrokers } = await cluster.groups()
+  const { value: allGroups, missingBrokers } = await cluster.groups()
   const searchText = find.toLowerCase()
-  const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(searchText))
-  const shown = mostLagging(found, ROWS_MAX)
-  const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs)))
-  const groups = shown.map((group, index) => groupRowOf(group, explained[index]?.reason ?? null, history, nowMs))
-  return { groups, found: found.length, total: all.length, missingBrokers }
+  const matches = allGroups.filter(({ group }) => group.groupId.toLowerCase().includes(searchText))
+  const listedGroups = mostLagging(matches, ROWS_MAX)
+  const explanations = await Promise.all(
+    listedGroups.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs))
+  )
+  const groups = listedGroups.map((group, index) =>
+    groupRowOf(group, explanations[index]?.reason ?? null, history, nowMs)
+  )
+  return { groups, found: matches.length, total: allGroups.length, missingBrokers }
 }
 
 export async function groupPage({ cluster, history, wallMs }: GroupSources, id: string): Promise<GroupPage | null> {
   const result = await cluster.group(id)
-  const found = existing(result)
-  if (found === null) return null
+  const details = existing(result)
+  if (details === null) return null
   const nowMs = wallMs()
-  const { lag, description, events } = found
+  const { lag, description, events } = details
   const { reason } = await explain(cluster, lag, nowMs)
   return {
     ...groupRowOf(lag, reason, history, nowMs),
@@ -85,8 +89,8 @@ export async function groupPage({ cluster, history, wallMs }: GroupSources, id: 
       host: clientHost.replace(/^\//, ''),
       partitions: [...(owned ?? [])].map(([topic, partitions]) => ({ topic, partitions }))
     })),
-    offsets: offsetsOf(found),
-    uncommitted: uncommittedOf(found),
+    offsets: offsetsOf(details),
+    uncommitted: uncommittedOf(details),
     events: events.toReversed()
   }
 }
@@ -95,7 +99,7 @@ function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['
   return lag.partitions
     .toSorted((a, b) => (b.lag ?? Number.MAX_VALUE) - (a.lag ?? Number.MAX_VALUE))
     .map(each => {
-      const reader = members.find(({ owned }) => owned?.get(each.topic)?.includes(each.partition) === true)
+      const owner = members.find(({ owned }) => owned?.get(each.topic)?.includes(each.partition) === true)
       return {
         topic: each.topic,
         partition: each.partition,
@@ -107,18 +111,18 @@ function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['
         headroomSeconds: each.headroomSeconds === Number.POSITIVE_INFINITY ? null : each.headroomSeconds,
         lost: each.lostRecords,
         status: each.status,
-        consumer: reader?.clientId ?? null
+        consumer: owner?.clientId ?? null
       }
     })
 }
 
 function uncommittedOf({ lag, description: { members } }: GroupDetails): GroupPage['uncommitted'] {
-  const committed = new Set(lag.partitions.map(({ topic, partition }) => `${topic} ${partition}`))
-  const owned = members.flatMap(member => [...(member.owned ?? [])])
-  return [...Map.groupBy(owned, ([topic]) => topic)].flatMap(([topic, assignments]) => {
+  const committedKeys = new Set(lag.partitions.map(({ topic, partition }) => `${topic} ${partition}`))
+  const allAssignments = members.flatMap(member => [...(member.owned ?? [])])
+  return [...Map.groupBy(allAssignments, ([topic]) => topic)].flatMap(([topic, assignments]) => {
     const partitions = assignments
       .flatMap(([, indexes]) => indexes)
-      .filter(index => !committed.has(`${topic} ${index}`))
+      .filter(index => !committedKeys.has(`${topic} ${index}`))
     return partitions.length === 0 ? [] : [{ topic, partitions: partitions.toSorted((a, b) => a - b) }]
   })
 }

@@ -20,7 +20,7 @@ export type Sample = Readonly<Record<SeriesName, number>>
 
 export interface GroupSample {
   readonly groupId: string
-  /** A null value means unknown. */
+  /** The time lag in seconds, or null if unknown. */
   readonly lagSeconds: number | null
   /** The lag in records; null or missing if unknown. */
   readonly lag?: number | null
@@ -37,7 +37,7 @@ export interface TimeRange {
   readonly pointsMax: number
 }
 
-/** History on disk, at a resolution of one minute. Null: it is unavailable. */
+/** History on disk, at a resolution of one minute. The methods resolve to null if it is unavailable. */
 export interface Archive {
   clusterPoints(range: TimeRange): Promise<Record<SeriesName, Points> | null>
   lagPoints(groupId: string, range: TimeRange): Promise<LagPoints | null>
@@ -48,7 +48,7 @@ export const WEEK_MS = 7 * DAY_MS
 /** The sampling intervals of the cluster's series and of consumer lag. */
 export const SAMPLE_MS = 10_000
 export const GROUPS_SAMPLE_MS = 60_000
-/** Groups with a sparkline in memory: those with the most lag. */
+/** The maximum number of groups whose lag history is kept in memory. Those with the most lag are kept. */
 export const MEMORY_GROUPS_MAX = 100
 const GROUP_POINTS = DAY_MS / GROUPS_SAMPLE_MS
 
@@ -68,20 +68,20 @@ export class History {
   }
 
   addGroups(timeMs: number, groups: readonly GroupSample[]): void {
-    const ranked = groups.toSorted((a, b) => (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0))
-    for (const { groupId } of ranked.slice(0, MEMORY_GROUPS_MAX)) {
+    const groupsByLag = groups.toSorted((a, b) => (b.lagSeconds ?? 0) - (a.lagSeconds ?? 0))
+    for (const { groupId } of groupsByLag.slice(0, MEMORY_GROUPS_MAX)) {
       const ring = this.#groups.get(groupId)?.ring ?? new Ring(GROUP_POINTS)
       this.#groups.set(groupId, { ring, rankedMs: timeMs })
     }
-    if (this.#groups.size > MEMORY_GROUPS_MAX) this.#forgetOldest()
+    if (this.#groups.size > MEMORY_GROUPS_MAX) this.#evictOldest()
     // A group is missing while its coordinator is down, which must leave a gap.
     const lags = new Map(groups.map(({ groupId, lagSeconds }) => [groupId, lagSeconds]))
     for (const [groupId, { ring }] of this.#groups) ring.add(timeMs, lags.get(groupId) ?? Number.NaN)
   }
 
   /** Loads stored samples. Must be called before the first `add`. */
-  restore(stored: Readonly<Record<SeriesName, Points>>): void {
-    for (const [name, ring] of this.#series) ring.addAll(stored[name])
+  restore(storedPoints: Readonly<Record<SeriesName, Points>>): void {
+    for (const [name, ring] of this.#series) ring.addAll(storedPoints[name])
   }
 
   /** Loads a group's stored samples. Must be called before the first `addGroups`. */
@@ -102,7 +102,7 @@ export class History {
     return ring?.points(fromMs, toMs, { pointsMax, combine: 'max' }) ?? { times: [], values: [] }
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     const byAge = [...this.#groups].sort(([, a], [, b]) => a.rankedMs - b.rankedMs)
     for (const [groupId] of byAge.slice(0, this.#groups.size - MEMORY_GROUPS_MAX)) this.#groups.delete(groupId)
   }
@@ -118,14 +118,14 @@ export function quantileBetween(
   const counts = now.map((count, index) => count - (before[index] ?? 0))
   const total = counts.reduce((sum, count) => sum + count, 0)
   if (total <= 0) return Number.NaN
-  let left = quantile * total
+  let remainingCount = quantile * total
   for (const [index, count] of counts.entries()) {
-    if (count >= left && count > 0) {
+    if (count >= remainingCount && count > 0) {
       const low = bounds[index - 1] ?? 0
       const high = bounds[index] ?? low
-      return low + ((high - low) * left) / count
+      return low + ((high - low) * remainingCount) / count
     }
-    left -= count
+    remainingCount -= count
   }
   return bounds.at(-1) ?? Number.NaN
 }

@@ -34,7 +34,7 @@ export interface GroupRow {
   readonly id: string
   readonly state: string
   readonly members: number
-  /** A null value means unknown. */
+  /** The lag in records, or null if unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
   readonly reason: LagReason | null
@@ -83,8 +83,8 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
     cluster.transactions(),
     (sources.queues ?? NO_QUEUES).all()
   ])
-  const [all, reports] = [groups.value, brokers.value]
-  const explained = await Promise.all(mostLagging(all).map(group => explain(cluster, group, nowMs)))
+  const [allGroups, reports] = [groups.value, brokers.value]
+  const explainedGroups = await Promise.all(mostLagging(allGroups).map(group => explain(cluster, group, nowMs)))
   const free = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
   const { topics, partitions } = facts.counts()
   const missingBrokers = missingIn(groups, brokers, transactions, queues)
@@ -101,7 +101,7 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
     },
     hasMetrics: hasMetrics(),
     totals: totalsOf(reports),
-    counts: { topics, partitions, groups: all.length, behind: all.filter(isBehind).length },
+    counts: { topics, partitions, groups: allGroups.length, behind: allGroups.filter(isBehind).length },
     disks: reports.flatMap(({ id: brokerId, directories }) =>
       directories.map(({ path, usedBytes: used, availableBytes, totalBytes }) => {
         return { brokerId, path, used, free: availableBytes ?? 0, size: totalBytes ?? 0 }
@@ -114,12 +114,12 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
       brokers: facts.cluster().brokers,
       offline: facts.partitionHealth?.().offline ?? 0,
       free,
-      groups: explained,
-      unknownGroups: all.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
+      groups: explainedGroups,
+      unknownGroups: allGroups.filter(({ lag }) => lag === null).map(({ group }) => group.groupId),
       hanging: transactions.value.hanging,
       queueFindings: queueFindings(queues.value)
     }),
-    groups: explained.map(({ facts: group, reason }) => groupRowOf(group, reason, history, nowMs))
+    groups: explainedGroups.map(({ facts: group, reason }) => groupRowOf(group, reason, history, nowMs))
   }
 }
 
@@ -138,8 +138,8 @@ function totalsOf(reports: readonly BrokerReportFacts[]): Totals {
 export async function explain(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
   const isCaughtUp = group.lag === 0 && NON_REBALANCING_STATES.has(group.group.stateName)
   const details = isCaughtUp ? null : (await cluster.groupDetails(group.group.groupId)).value
-  const restarts = details && (await crashLoopReason({ ...details, lag: group }, cluster, nowMs))
-  return { facts: group, reason: restarts ?? explainLag(group, details?.description.members ?? [], nowMs) }
+  const crashLoop = details && (await crashLoopReason({ ...details, lag: group }, cluster, nowMs))
+  return { facts: group, reason: crashLoop ?? explainLag(group, details?.description.members ?? [], nowMs) }
 }
 
 export function groupRowOf(group: GroupFacts, reason: LagReason | null, history: History, nowMs: number): GroupRow {
@@ -168,10 +168,10 @@ export function mostLagging(groups: readonly GroupFacts[], count = GROUPS_SHOWN)
     .map(({ group }) => group)
 }
 
-/** Records of unknown age rank first. An unknown partition ranks like one that has just fallen behind. */
+/** The sort key of a group. A lag of unknown age sorts first, and an unknown lag counts as `BEHIND_SECONDS`. */
 function rankingSeconds({ lagSeconds, partitions }: GroupFacts): number {
-  const secondsIn = ({ lag, lagSeconds: known }: GroupFacts['partitions'][number]): number =>
-    known ?? (lag === null ? BEHIND_SECONDS : lag > 0 ? Number.POSITIVE_INFINITY : 0)
+  const secondsIn = ({ lag, lagSeconds: knownSeconds }: GroupFacts['partitions'][number]): number =>
+    knownSeconds ?? (lag === null ? BEHIND_SECONDS : lag > 0 ? Number.POSITIVE_INFINITY : 0)
   return lagSeconds ?? partitions.reduce((worst, each) => Math.max(worst, secondsIn(each)), 0)
 }
 

@@ -30,20 +30,20 @@ export async function namesOf(
   const subjects = [...(schemas?.subjects ?? [])].filter(name => (schemas?.versions(name).length ?? 0) > 0).sort()
   return {
     missingBrokers: missingIn(allGroups, allQueues, allTransactions),
-    topics: best(facts.topicNames(), find),
-    groups: best(groups, find),
-    queues: best(
+    topics: bestMatches(facts.topicNames(), find),
+    groups: bestMatches(groups, find),
+    queues: bestMatches(
       allQueues.value.map(({ id }) => id),
       find
     ),
-    transactions: best(transactions, find),
-    subjects: best(subjects, find)
+    transactions: bestMatches(transactions, find),
+    subjects: bestMatches(subjects, find)
   }
 }
 
-function best(names: readonly string[], find: string): readonly string[] {
+function bestMatches(names: readonly string[], find: string): readonly string[] {
   const searchText = find.toLowerCase()
-  const found = names.filter(name => name.toLowerCase().includes(searchText))
-  const isFirst = (name: string): boolean => name.toLowerCase().startsWith(searchText)
-  return [...found.filter(isFirst), ...found.filter(name => !isFirst(name))].slice(0, NAMES_MAX)
+  const matches = names.filter(name => name.toLowerCase().includes(searchText))
+  const isPrefixMatch = (name: string): boolean => name.toLowerCase().startsWith(searchText)
+  return [...matches.filter(isPrefixMatch), ...matches.filter(name => !isPrefixMatch(name))].slice(0, NAMES_MAX)
 }

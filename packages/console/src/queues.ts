@@ -4,7 +4,7 @@ import { type ClusterResult, type Completeness, existing } from './cluster-sourc
 import { type Finding, HEADROOM_SECONDS } from './findings.ts'
 
 /** The threshold of the alert QueueJobsOld. */
-const OLD_SECONDS = 900
+const OLD_JOB_SECONDS = 900
 const FINDINGS_MAX = 10
 
 type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLettersPending'
@@ -18,7 +18,7 @@ export interface JobFacts {
   /** Event counts since the partition leaders loaded the queue. */
   readonly totals: Readonly<Record<JobEvent, number>> | null
   readonly oldestAgeSeconds: number | null
-  /** Infinity, which JSON turns into null: retention deletes no unfinished job. */
+  /** Seconds until retention may delete an unfinished job. Infinity (null in JSON) if it never will. */
   readonly headroomSeconds: number | null
 }
 
@@ -83,11 +83,11 @@ export interface QueuePage extends QueueDetailFacts, QueueLine, Completeness {
 
 /** The queues whose id contains `find`, by descending backlog. */
 export async function queueList(source: QueueSource, find: string, rowsMax: number): Promise<QueueList> {
-  const { value: all, missingBrokers } = await source.all()
-  const found = all.filter(({ id }) => id.toLowerCase().includes(find.toLowerCase()))
-  const shown = found.toSorted((a, b) => rank(b) - rank(a)).slice(0, rowsMax)
-  const queues = shown.map(queue => ({ ...queue, status: statusOf(queue) }))
-  return { queues, found: found.length, total: all.length, missingBrokers }
+  const { value: allQueues, missingBrokers } = await source.all()
+  const matches = allQueues.filter(({ id }) => id.toLowerCase().includes(find.toLowerCase()))
+  const listedQueues = matches.toSorted((a, b) => rank(b) - rank(a)).slice(0, rowsMax)
+  const queues = listedQueues.map(queue => ({ ...queue, status: statusOf(queue) }))
+  return { queues, found: matches.length, total: allQueues.length, missingBrokers }
 }
 
 export async function queuePage(source: QueueSource, id: string): Promise<QueuePage | null> {
@@ -134,7 +134,7 @@ function statusOf(queue: QueueFacts): QueueStatus {
     const text = 'A partition is offline, or its leader did not respond.'
     return { tone: 'warn', label: 'backlog unknown', problem: { text, next: 'Check the Cluster page.' } }
   }
-  const isOld = (oldestAgeSeconds ?? 0) > OLD_SECONDS
+  const isOld = (oldestAgeSeconds ?? 0) > OLD_JOB_SECONDS
   if (workerCount === 0 && jobs.ready > 0) {
     const problem = { text: 'Jobs are ready, but the group has no workers.', next: 'Start a worker.' }
     return { tone: isOld ? 'warn' : 'calm', label: 'no workers', problem }

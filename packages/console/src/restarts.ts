@@ -3,9 +3,9 @@ import { durationText, type GroupDetails, type LagReason } from '@streambus/admi
 import type { ClusterSource } from './cluster-source.ts'
 
 const WINDOW_MS = 30 * 60_000
-/** Deployments do not replace every consumer this often. */
+/** The restarts per member that indicate a crash loop. A deployment causes fewer. */
 const RESTARTS_MIN = 3
-/** The loop is over after this many times the usual interval between two failures. */
+/** The crash loop counts as over after this many mean restart intervals without a restart. */
 const QUIET_INTERVALS = 2
 const QUIET_MS_MIN = 60_000
 
@@ -17,10 +17,10 @@ export async function crashLoopReason(
 ): Promise<LagReason | null> {
   const departures = details.events.filter(({ kind, timeMs }) => isDeparture(kind) && timeMs > nowMs - WINDOW_MS)
   const [first, last] = [departures[0], departures.at(-1)]
-  const times = Math.floor(departures.length / Math.max(1, details.lag.memberCount))
-  if (first === undefined || last === undefined || times < RESTARTS_MIN) return null
-  const usualMs = (last.timeMs - first.timeMs) / (departures.length - 1)
-  if (nowMs - last.timeMs > Math.max(QUIET_MS_MIN, QUIET_INTERVALS * usualMs)) return null
+  const restartCount = Math.floor(departures.length / Math.max(1, details.lag.memberCount))
+  if (first === undefined || last === undefined || restartCount < RESTARTS_MIN) return null
+  const meanIntervalMs = (last.timeMs - first.timeMs) / (departures.length - 1)
+  if (nowMs - last.timeMs > Math.max(QUIET_MS_MIN, QUIET_INTERVALS * meanIntervalMs)) return null
   return {
     kind: 'restarting',
     label: 'keeps failing',
@@ -40,15 +40,18 @@ async function suspectOf(
   cluster: Pick<ClusterSource, 'topics'>
 ): Promise<LagReason['record']> {
   const { partitions } = lag
-  const owned = members.flatMap(member => [...(member.owned?.keys() ?? [])])
-  const topics = await cluster.topics([...new Set([...owned, ...partitions.map(each => each.topic)])])
-  for (const { name, partitions: all } of topics.value) {
-    const committed = new Set(partitions.filter(each => each.topic === name).map(({ partition }) => partition))
-    const unread = all.find(({ index, log }) => !committed.has(index) && log && log.highWatermark > log.logStartOffset)
-    if (unread?.log) return { topic: name, partition: unread.index, offset: unread.log.logStartOffset }
+  const assignedTopics = members.flatMap(member => [...(member.owned?.keys() ?? [])])
+  const topics = await cluster.topics([...new Set([...assignedTopics, ...partitions.map(each => each.topic)])])
+  for (const { name, partitions: topicPartitions } of topics.value) {
+    const committedIndexes = new Set(partitions.filter(each => each.topic === name).map(({ partition }) => partition))
+    const unreadPartition = topicPartitions.find(
+      ({ index, log }) => !committedIndexes.has(index) && log && log.highWatermark > log.logStartOffset
+    )
+    if (unreadPartition?.log)
+      return { topic: name, partition: unreadPartition.index, offset: unreadPartition.log.logStartOffset }
   }
-  const behind = partitions.filter(each => (each.lag ?? 0) > 0).toSorted((a, b) => a.commitMs - b.commitMs)[0]
-  return behind === undefined
+  const oldestCommit = partitions.filter(each => (each.lag ?? 0) > 0).toSorted((a, b) => a.commitMs - b.commitMs)[0]
+  return oldestCommit === undefined
     ? null
-    : { topic: behind.topic, partition: behind.partition, offset: behind.committedOffset }
+    : { topic: oldestCommit.topic, partition: oldestCommit.partition, offset: oldestCommit.committedOffset }
 }

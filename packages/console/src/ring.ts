@@ -13,7 +13,7 @@ export interface Points {
 export class Ring {
   readonly #times: Float64Array
   readonly #values: Float32Array
-  #added = 0
+  #addedCount = 0
 
   constructor(capacity: number) {
     this.#times = new Float64Array(capacity)
@@ -21,13 +21,13 @@ export class Ring {
   }
 
   get count(): number {
-    return Math.min(this.#added, this.#values.length)
+    return Math.min(this.#addedCount, this.#values.length)
   }
 
   add(timeMs: number, value: number): void {
-    const at = this.#added++ % this.#values.length
-    this.#times[at] = timeMs
-    this.#values[at] = value
+    const position = this.#addedCount++ % this.#values.length
+    this.#times[position] = timeMs
+    this.#values[position] = value
   }
 
   addAll({ times, values }: Points): void {
@@ -40,31 +40,35 @@ export class Ring {
     const times: number[] = []
     const values: (number | null)[] = []
     let slot = -1
-    let known = 0
+    let sampleCount = 0
     for (let index = 0; index < this.count; index++) {
-      const at = this.#at(index)
-      const timeMs = this.#times[at] as number
-      const value = this.#values[at] as number
+      const position = this.#positionOf(index)
+      const timeMs = this.#times[position] as number
+      const value = this.#values[position] as number
       if (timeMs < fromMs || timeMs > toMs) continue
       const sampleSlot = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
       if (sampleSlot !== slot) {
         slot = sampleSlot
-        known = 0
+        sampleCount = 0
         times.push(timeMs)
         values.push(null)
       }
       if (Number.isNaN(value)) continue
-      const last = values.length - 1
-      const before = values[last] ?? 0
-      known++
-      values[last] =
-        combine === 'max' ? (known === 1 ? value : Math.max(before, value)) : before + (value - before) / known
+      const lastIndex = values.length - 1
+      const aggregate = values[lastIndex] ?? 0
+      sampleCount++
+      values[lastIndex] =
+        combine === 'max'
+          ? sampleCount === 1
+            ? value
+            : Math.max(aggregate, value)
+          : aggregate + (value - aggregate) / sampleCount
     }
     return { times, values }
   }
 
   /** Index 0 is the oldest. */
-  #at(index: number): number {
-    return (this.#added - this.count + index) % this.#values.length
+  #positionOf(index: number): number {
+    return (this.#addedCount - this.count + index) % this.#values.length
   }
 }

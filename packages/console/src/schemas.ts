@@ -61,13 +61,13 @@ export function subjectList(
   facts: SchemaFacts | null,
   { find, topic }: { readonly find: string; readonly topic: string | null }
 ): SubjectList {
-  const all = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
+  const allNames = facts === null ? [] : [...facts.subjects].filter(name => facts.versions(name).length > 0)
   const searchText = find.toLowerCase()
-  const isFound = (name: string): boolean =>
+  const isMatch = (name: string): boolean =>
     topic === null ? name.toLowerCase().includes(searchText) : topicOf(name) === topic
-  const found = all.filter(isFound).toSorted()
-  const subjects = found.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
-  return { subjects, found: found.length, total: all.length, problem: facts?.problem }
+  const matches = allNames.filter(isMatch).toSorted()
+  const subjects = matches.slice(0, ROWS_MAX).flatMap(name => (facts === null ? [] : (rowOf(facts, name) ?? [])))
+  return { subjects, found: matches.length, total: allNames.length, problem: facts?.problem }
 }
 
 /** The schema registry cannot be read, so it is unknown whether a subject exists. */
@@ -88,14 +88,14 @@ export async function subjectPage(
   const versions = facts.versions(name)
   const fresh = versions.find(({ version }) => version === newVersion) ?? versions.at(-1)
   if (fresh === undefined) return null
-  const before = versions.findLast(({ version }) => version < fresh.version) ?? null
-  const old = versions.find(({ version }) => version === oldVersion && version !== fresh.version) ?? before
-  const between = (reader: number, writer: number): Promise<readonly string[]> =>
+  const previousVersion = versions.findLast(({ version }) => version < fresh.version) ?? null
+  const old = versions.find(({ version }) => version === oldVersion && version !== fresh.version) ?? previousVersion
+  const compare = (reader: number, writer: number): Promise<readonly string[]> =>
     facts.compare(name, { reader, writer })
   const [backward, forward] =
     old === null
       ? [[], []]
-      : await Promise.all([between(fresh.version, old.version), between(old.version, fresh.version)])
+      : await Promise.all([compare(fresh.version, old.version), compare(old.version, fresh.version)])
   const topic = topicOf(name)
   return {
     ...row,

@@ -14,7 +14,7 @@ import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
 export interface TopicReader {
   readonly id: string
-  /** A null value means unknown. */
+  /** The group's lag in this topic, in records. Null if unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
 }
@@ -71,7 +71,7 @@ export interface TopicList extends Completeness {
   readonly topics: readonly TopicRow[]
   readonly found: number
   readonly total: number
-  /** The sum over all topics. */
+  /** The total size of all topics in bytes. */
   readonly size: number
 }
 
@@ -99,11 +99,11 @@ class TopicRates {
   update(nowMs: number, totals: ReadonlyMap<string, TopicTotals>): ReadonlyMap<string, Rates> {
     const spanMs = nowMs - this.#atMs
     if (spanMs < RATE_SPAN_MS_MIN) return this.#rates
-    const before = this.#totals
+    const previousTotals = this.#totals
     const perSecond = (now: number, then: number): number => (Math.max(0, now - then) / spanMs) * 1000
     this.#rates = new Map(
       [...totals].flatMap(([name, { end, size }]) => {
-        const last = before.get(name)
+        const last = previousTotals.get(name)
         return last === undefined
           ? []
           : [[name, { rate: perSecond(end, last.end), growth: perSecond(size, last.size) }] as const]
@@ -119,7 +119,7 @@ export interface TopicSources extends TimeSliceHost {
   readonly facts: BrokerFacts
   readonly cluster: ClusterSource
   /** The effective configs of a topic with the given overrides. */
-  readonly topicSettings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
+  readonly topicSettings: (overrides: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
 }
 
 export class Topics {
@@ -133,17 +133,17 @@ export class Topics {
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
     const { cluster, facts } = this.#sources
     const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics(facts.topicNames())])
-    const [readers, all] = [readersOf(groups.value), topics.value]
+    const [readers, allTopics] = [readersOf(groups.value), topics.value]
     const yieldIfDue = timeSlicer(this.#sources)
-    const online = all.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
+    const onlineTopics = allTopics.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
     const rates = this.#rates.update(
       this.#sources.monotonicMs(),
-      new Map(online.map(topic => [topic.name, totalsOf(topic)]))
+      new Map(onlineTopics.map(topic => [topic.name, totalsOf(topic)]))
     )
     const searchText = find.toLowerCase()
     const rows: TopicRow[] = []
     let size = 0
-    for (const topic of all) {
+    for (const topic of allTopics) {
       const { name } = topic
       size += totalsOf(topic).size
       if (name.toLowerCase().includes(searchText))
@@ -151,9 +151,9 @@ export class Topics {
       await yieldIfDue()
     }
     return {
-      topics: rows.toSorted(by(order)).slice(0, ROWS_MAX),
+      topics: rows.toSorted(comparatorFor(order)).slice(0, ROWS_MAX),
       found: rows.length,
-      total: all.length,
+      total: allTopics.length,
       size,
       missingBrokers: missingIn(groups, topics)
     }
@@ -193,10 +193,11 @@ function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates
   return { name, isInternal, partitions: partitions.length, ...row, ...rates, groups }
 }
 
-function by(order: TopicOrder): (a: TopicRow, b: TopicRow) => number {
+function comparatorFor(order: TopicOrder): (a: TopicRow, b: TopicRow) => number {
   // Application topics come first. By convention, the topics of tools start with an underscore.
-  const isOwn = ({ isInternal, name }: TopicRow): boolean => !isInternal && !name.startsWith('_')
-  const byName = (a: TopicRow, b: TopicRow): number => Number(isOwn(b)) - Number(isOwn(a)) || (a.name < b.name ? -1 : 1)
+  const isUserTopic = ({ isInternal, name }: TopicRow): boolean => !isInternal && !name.startsWith('_')
+  const byName = (a: TopicRow, b: TopicRow): number =>
+    Number(isUserTopic(b)) - Number(isUserTopic(a)) || (a.name < b.name ? -1 : 1)
   return order === 'name' ? byName : (a, b) => (b[order] ?? 0) - (a[order] ?? 0) || byName(a, b)
 }
 
@@ -204,14 +205,14 @@ function logOf(
   { index, leader, replicas, isr, log }: ClusterPartitionFacts,
   brokerId: number
 ): TopicPage['logs'][number] {
-  const shown = log && {
+  const logSummary = log && {
     start: log.logStartOffset,
     end: log.highWatermark,
     size: log.sizeBytes,
     lastAppendMs: log.lastAppendMs,
     ...(log.remote && { remote: log.remote })
   }
-  return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: shown }
+  return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: logSummary }
 }
 
 function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
@@ -234,9 +235,9 @@ function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
         lag: lags.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
         lagSeconds: seconds.includes(null) ? null : Math.max(...seconds.map(Number))
       }
-      const others = readers.get(topic)
-      if (others === undefined) readers.set(topic, [reader])
-      else others.push(reader)
+      const existingReaders = readers.get(topic)
+      if (existingReaders === undefined) readers.set(topic, [reader])
+      else existingReaders.push(reader)
     }
   }
   for (const topicReaders of readers.values())

@@ -25,7 +25,7 @@ export interface TransactionRow {
 export interface BlockedPartition {
   readonly topic: string
   readonly partition: number
-  /** The last stable offset. Both are null while the partition's leader is missing. */
+  /** The last stable offset. This field and `waiting` are null while the partition's leader is unavailable. */
   readonly undecided: number | null
   readonly waiting: number | null
 }
@@ -50,19 +50,19 @@ const HANGING_MAX = 100
 /** The ids that contain `find`: the longest open first, then the most recently updated. */
 export async function transactionList(cluster: ClusterSource, find: string, nowMs: number): Promise<TransactionList> {
   const transactions = await cluster.transactions()
-  const all = transactions.value.all.map(each => rowOf(each, nowMs))
+  const rows = transactions.value.all.map(each => rowOf(each, nowMs))
   const searchText = find.toLowerCase()
-  const found = all.filter(({ id }) => id.toLowerCase().includes(searchText))
-  found.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
+  const matches = rows.filter(({ id }) => id.toLowerCase().includes(searchText))
+  matches.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
   const hanging = transactions.value.hanging.slice(0, HANGING_MAX)
-  const places = await blockedPartitionsOf(cluster, hanging)
+  const blockedPartitions = await blockedPartitionsOf(cluster, hanging)
   return {
-    missingBrokers: missingIn(transactions, places),
-    transactions: found.slice(0, ROWS_MAX),
-    found: found.length,
-    total: all.length,
-    open: all.filter(({ openMs }) => openMs !== null).length,
-    hanging: hanging.map((each, at) => ({ ...each, waiting: places.value[at]?.waiting ?? null }))
+    missingBrokers: missingIn(transactions, blockedPartitions),
+    transactions: matches.slice(0, ROWS_MAX),
+    found: matches.length,
+    total: rows.length,
+    open: rows.filter(({ openMs }) => openMs !== null).length,
+    hanging: hanging.map((each, index) => ({ ...each, waiting: blockedPartitions.value[index]?.waiting ?? null }))
   }
 }
 
@@ -77,10 +77,18 @@ export async function transactionPage(
   if (transaction === null) return null
   const { producerId, producerEpoch, partitions } = transaction
   const row = rowOf(transaction, nowMs)
-  const written = [...partitions].flatMap(([topic, indexes]) => [...indexes].map(partition => ({ topic, partition })))
+  const topicPartitions = [...partitions].flatMap(([topic, indexes]) =>
+    [...indexes].map(partition => ({ topic, partition }))
+  )
   // A completed transaction blocks no consumer.
-  const places = await blockedPartitionsOf(cluster, row.openMs === null ? [] : written)
-  return { ...row, producerId, producerEpoch, places: places.value, missingBrokers: places.missingBrokers }
+  const blockedPartitions = await blockedPartitionsOf(cluster, row.openMs === null ? [] : topicPartitions)
+  return {
+    ...row,
+    producerId,
+    producerEpoch,
+    places: blockedPartitions.value,
+    missingBrokers: blockedPartitions.missingBrokers
+  }
 }
 
 function rowOf(
@@ -99,11 +107,11 @@ function rowOf(
 
 async function blockedPartitionsOf(
   cluster: ClusterSource,
-  places: readonly Pick<BlockedPartition, 'topic' | 'partition'>[]
+  targets: readonly Pick<BlockedPartition, 'topic' | 'partition'>[]
 ): Promise<ClusterResult<BlockedPartition[]>> {
-  const { value: topics, missingBrokers } = await cluster.topics([...new Set(places.map(({ topic }) => topic))])
+  const { value: topics, missingBrokers } = await cluster.topics([...new Set(targets.map(({ topic }) => topic))])
   const byName = new Map(topics.map(({ name, partitions }) => [name, partitions]))
-  const value = places.map(({ topic, partition }) => {
+  const value = targets.map(({ topic, partition }) => {
     const log = byName.get(topic)?.[partition]?.log ?? null
     const waiting = log && Math.max(0, log.highWatermark - log.lastStableOffset)
     return { topic, partition, undecided: log?.lastStableOffset ?? null, waiting }

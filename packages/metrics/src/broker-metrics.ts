@@ -31,11 +31,11 @@ export class BrokerMetrics {
   readonly #preparations: (() => Promise<void>)[] = []
   readonly #collectors: (() => void)[] = []
   #isCompatible: () => boolean = () => true
-  #preparing: Promise<Scrape> | null = null
-  #refreshing: Promise<void> | null = null
+  #pendingScrape: Promise<Scrape> | null = null
+  #pendingRefresh: Promise<void> | null = null
   #cacheMs: () => number = () => 0
   /** The last scrape, which is reused for the time given to `cacheFor`. */
-  #cached: Scrape | null = null
+  #cachedScrape: Scrape | null = null
 
   /** With a clock, long scrapes are rendered over several event loop turns. */
   constructor(clock: Clock | null = null, isEnabled = true) {
@@ -88,40 +88,40 @@ export class BrokerMetrics {
 
   /** A snapshot of all metrics, for callers that format it themselves. Concurrent callers share one snapshot. */
   async snapshot(): Promise<readonly MetricSnapshot[]> {
-    this.#preparing ??= this.#prepare()
-    const prepared = this.#preparing
+    this.#pendingScrape ??= this.#prepare()
+    const pendingScrape = this.#pendingScrape
     try {
-      return (await prepared).metrics
+      return (await pendingScrape).metrics
     } finally {
-      if (this.#preparing === prepared) this.#preparing = null
+      if (this.#pendingScrape === pendingScrape) this.#pendingScrape = null
     }
   }
 
   async #cachedPieces(format: Format): Promise<readonly string[] | null> {
-    const prepared = this.#cached
-    if (prepared === null || this.#clock === null) return null
-    if (this.#clock.monotonicMs() - prepared.takenMs < this.#cacheMs()) return this.#textOf(prepared, format)
-    this.#cached = null
+    const cachedScrape = this.#cachedScrape
+    if (cachedScrape === null || this.#clock === null) return null
+    if (this.#clock.monotonicMs() - cachedScrape.takenMs < this.#cacheMs()) return this.#textOf(cachedScrape, format)
+    this.#cachedScrape = null
     return null
   }
 
   #textOf({ metrics, texts }: Scrape, format: Format): Promise<readonly string[]> {
-    let writing = texts.get(format)
-    if (writing === undefined) texts.set(format, (writing = this.#write(metrics, format)))
-    return writing
+    let text = texts.get(format)
+    if (text === undefined) texts.set(format, (text = this.#write(metrics, format)))
+    return text
   }
 
   async #pieces(format: Format): Promise<readonly string[]> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
-    this.#preparing ??= this.#prepare()
-    const prepared = this.#preparing
+    this.#pendingScrape ??= this.#prepare()
+    const pendingScrape = this.#pendingScrape
     let pieces: readonly string[]
     try {
-      const taken = await prepared
-      this.#cached = this.#cacheMs() > 0 ? taken : null
-      pieces = await this.#textOf(taken, format)
+      const scrape = await pendingScrape
+      this.#cachedScrape = this.#cacheMs() > 0 ? scrape : null
+      pieces = await this.#textOf(scrape, format)
     } finally {
-      if (this.#preparing === prepared) this.#preparing = null
+      if (this.#pendingScrape === pendingScrape) this.#pendingScrape = null
     }
     if (this.#clock !== null) {
       this.cells.metricsRender.child(format).observe((this.#clock.monotonicMs() - startedMs) / 1000)
@@ -137,10 +137,10 @@ export class BrokerMetrics {
 
   /** Runs the `beforeCollect` work and then `collect`, as a scrape does. Concurrent callers share one run. */
   refresh(): Promise<void> {
-    this.#refreshing ??= this.#refresh().finally(() => {
-      this.#refreshing = null
+    this.#pendingRefresh ??= this.#refresh().finally(() => {
+      this.#pendingRefresh = null
     })
-    return this.#refreshing
+    return this.#pendingRefresh
   }
 
   /** The number of series that a scrape would have now. */
@@ -205,10 +205,10 @@ export function createBrokerMetrics(clock: Clock | null = null, isEnabled = true
   return new BrokerMetrics(clock, isEnabled)
 }
 
-function seriesOf({ type, buckets: set, whenEmpty }: Definition, holder: Cell | Family<Cell>): number {
-  const own = holder instanceof Family ? holder.size : 1
-  const cells = own === 0 && whenEmpty !== null ? 1 : own
-  if (type === 'histogram') return cells * ((set === null ? 0 : buckets[set].length) + 3)
+function seriesOf({ type, buckets: bucketSet, whenEmpty }: Definition, holder: Cell | Family<Cell>): number {
+  const cellCount = holder instanceof Family ? holder.size : 1
+  const cells = cellCount === 0 && whenEmpty !== null ? 1 : cellCount
+  if (type === 'histogram') return cells * ((bucketSet === null ? 0 : buckets[bucketSet].length) + 3)
   return type === 'summary' ? cells * (SUMMARY_QUANTILES.length + 2) : cells
 }
 
@@ -230,14 +230,14 @@ function limitOf({ cardinality }: Definition): number | undefined {
   return cardinality === 'T' || cardinality === 'P' ? Number.POSITIVE_INFINITY : undefined
 }
 
-function createCell({ type, buckets: set }: Definition): Cell {
+function createCell({ type, buckets: bucketSet }: Definition): Cell {
   switch (type) {
     case 'counter':
       return new Counter()
     case 'gauge':
       return new Gauge()
     case 'histogram':
-      return new Histogram(set === null ? [] : buckets[set])
+      return new Histogram(bucketSet === null ? [] : buckets[bucketSet])
     case 'summary':
       return new Summary()
     default:
@@ -246,8 +246,8 @@ function createCell({ type, buckets: set }: Definition): Cell {
 }
 
 /** The kinds of series that share the budget, in order of priority. */
-const USERS = ['queues', 'groups', 'partitions'] as const
-export type SeriesUser = (typeof USERS)[number]
+const SERIES_KINDS = ['queues', 'groups', 'partitions'] as const
+export type SeriesUser = (typeof SERIES_KINDS)[number]
 
 /**
  * Divides `metrics.series.max`. Before a scrape, each kind of series reads its allowance, and afterwards reports its
@@ -256,7 +256,7 @@ export type SeriesUser = (typeof USERS)[number]
 export class SeriesBudget {
   readonly #metrics: BrokerMetrics
   readonly #seriesMax: () => number
-  readonly #served = new Map<SeriesUser, number>()
+  readonly #seriesCounts = new Map<SeriesUser, number>()
 
   constructor(metrics: BrokerMetrics, seriesMax: () => number) {
     this.#metrics = metrics
@@ -265,13 +265,13 @@ export class SeriesBudget {
 
   /** The number of series that `user` may have; negative if the others already exceed the limit. */
   roomFor(user: SeriesUser): number {
-    let available = this.#seriesMax() - this.#metrics.seriesCount()
-    for (const each of USERS.slice(USERS.indexOf(user))) available += this.#served.get(each) ?? 0
-    return available
+    let allowance = this.#seriesMax() - this.#metrics.seriesCount()
+    for (const each of SERIES_KINDS.slice(SERIES_KINDS.indexOf(user))) allowance += this.#seriesCounts.get(each) ?? 0
+    return allowance
   }
 
   /** Records how many series `user` has now. */
   serve(user: SeriesUser, seriesCount: number): void {
-    this.#served.set(user, seriesCount)
+    this.#seriesCounts.set(user, seriesCount)
   }
 }

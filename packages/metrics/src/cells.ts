@@ -27,7 +27,7 @@ export interface Exemplar {
   /** Both ids are hexadecimal. */
   readonly traceId: string
   readonly spanId: string
-  /** Wall time. */
+  /** The time of the observation in epoch milliseconds. */
   readonly timeMs: number
 }
 
@@ -45,10 +45,7 @@ export class Histogram {
     this.counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 
-  /**
-   * Most observations are small, so the scan from the first bound stops after a few steps (11 ns for all of 11
-   * bounds).
-   */
+  /** Finds the bucket by linear search, which ends early for typical small values (11 ns for all of 11 bounds). */
   observe(value: number): void {
     // A NaN would stay in the sum for ever.
     if (Number.isNaN(value)) return
@@ -85,27 +82,27 @@ export class Histogram {
 /** The number of recent values that a summary's quantiles cover. Go's runtime keeps the same number of GC pauses. */
 export const SUMMARY_WINDOW = 256
 
-/** Count and sum of everything, quantiles of the latest values. For rare events only (garbage collections). */
+/** Tracks the count and sum of all values, and quantiles of recent ones. Only for rare events, such as GC pauses. */
 export class Summary {
-  readonly #latest: number[] = []
+  readonly #recentValues: number[] = []
   count = 0
   sum = 0
 
   observe(value: number): void {
     if (Number.isNaN(value)) return
-    this.#latest[this.count % SUMMARY_WINDOW] = value
+    this.#recentValues[this.count % SUMMARY_WINDOW] = value
     this.count++
     this.sum += value
   }
 
   /** The latest value; 0 before the first. */
   get last(): number {
-    return this.#latest[(this.count - 1) % SUMMARY_WINDOW] ?? 0
+    return this.#recentValues[(this.count - 1) % SUMMARY_WINDOW] ?? 0
   }
 
   /** Nearest-rank values for `quantiles` (0 … 1), in their order; zeros before the first observation. */
   quantiles(quantiles: readonly number[]): number[] {
-    const sorted = this.#latest.toSorted((a, b) => a - b)
+    const sorted = this.#recentValues.toSorted((a, b) => a - b)
     return quantiles.map(quantile => {
       const rank = Math.max(0, Math.ceil(quantile * sorted.length) - 1)
       return sorted[rank] ?? 0

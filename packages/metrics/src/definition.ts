@@ -18,8 +18,8 @@ export type Stability = 'seed' | 'stable' | 'compat'
 
 /**
  * How many series a metric can have. 'A': a number that the configuration bounds. 'T', 'G', 'P': one for each topic,
- * consumer group, partition, within `metrics.topics.max`, `metrics.groups.max` and `metrics.series.max`; what is beyond
- * goes to the label value `__other__`.
+ * consumer group, partition, within `metrics.topics.max`, `metrics.groups.max` and `metrics.series.max`; further series
+ * are aggregated under the label value `__other__`.
  */
 export type Cardinality = 'A' | 'T' | 'G' | 'P'
 
@@ -39,7 +39,7 @@ export interface Definition<
   readonly owner: Owner
   /** Histograms only. */
   readonly buckets: BucketSet | null
-  /** Label values of the zero that is served while the family has no child, so that a query is never empty. */
+  /** The label values of a zero-valued series that is served while the metric has no others, so queries get data. */
   readonly whenEmpty: readonly string[] | null
   /** The maximum number of label sets; null selects the default of Family. */
   readonly childrenMax: number | null
@@ -122,7 +122,7 @@ export function histogram<const Labels extends readonly string[] = readonly []>(
   return define({ type: 'histogram', name, help, buckets: options.buckets }, options)
 }
 
-/** Without labels: the only summaries are compatibility names. */
+/** Defines a summary. It takes no labels, because only compatibility metrics are summaries. */
 export function summary(
   name: string,
   help: string,

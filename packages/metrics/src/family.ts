@@ -1,4 +1,4 @@
-// The series of one metric with labels, limited in number; what is beyond the limit counts under `__other__`.
+// The series of one labelled metric. Label sets beyond a limit are aggregated under `__other__`.
 import { assert } from '@streambus/base'
 
 /** The label value for series beyond a family's limit, which keeps sums correct. */
@@ -37,18 +37,20 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
   /** The cell for these label values, created at first use; the overflow child when the family is full. */
   child(...values: LabelValues<Labels>): Cell {
     const key = JSON.stringify(values)
-    const known = this.#children.get(key)
-    if (known !== undefined) return known.cell
+    const existingChild = this.#children.get(key)
+    if (existingChild !== undefined) return existingChild.cell
     if (this.#children.size < this.#childrenMax) return this.#add(key, values)
     this.#droppedCount++
     return this.#overflow()
   }
 
-  /** Removes the children whose first label is `first`. `add` merges each into the overflow child, to keep the sum. */
-  evict(first: string, add: (into: Cell, from: Cell) => void): void {
+  /**
+   * Removes the children whose first label is `labelValue`. `add` merges each into the overflow child, to keep the sum.
+   */
+  evict(labelValue: string, add: (into: Cell, from: Cell) => void): void {
     const [name = ''] = this.#labelNames
     for (const [key, { labels, cell }] of this.#children) {
-      if (labels[name] !== first || first === OVERFLOW_LABEL) continue
+      if (labels[name] !== labelValue || labelValue === OVERFLOW_LABEL) continue
       this.#children.delete(key)
       add(this.#overflow(), cell)
     }
@@ -63,8 +65,8 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     this.#children.delete(JSON.stringify(values))
   }
 
-  removeWhere(isGone: (labels: Readonly<Record<string, string>>) => boolean): void {
-    for (const [key, { labels }] of this.#children) if (isGone(labels)) this.#children.delete(key)
+  removeWhere(shouldRemove: (labels: Readonly<Record<string, string>>) => boolean): void {
+    for (const [key, { labels }] of this.#children) if (shouldRemove(labels)) this.#children.delete(key)
   }
 
   /** Creates an empty copy, which can be filled over several event loop turns while this family is served. */

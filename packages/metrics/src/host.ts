@@ -47,7 +47,7 @@ function numberIn(text: string, pattern: RegExp): number {
 /** Reads a small file; null if it does not exist. */
 export type ReadFile = (path: string) => string | null
 
-const ROOT = '/sys/fs/cgroup'
+const CGROUP_ROOT = '/sys/fs/cgroup'
 /** cgroup v1 reports "no limit" as a page-aligned value above this one. */
 const NO_LIMIT_V1 = 2 ** 62
 
@@ -76,8 +76,8 @@ export function readControlGroup(read: ReadFile): ControlGroup {
   const memoryLimits = memory.map(directory => memoryLimit(read, directory, isV2))
   const coreLimits = cpu.map(directory => coreLimit(read, directory, isV2))
   return {
-    memoryBytesMax: smallest(memoryLimits),
-    cores: smallest(coreLimits),
+    memoryBytesMax: minLimit(memoryLimits),
+    cores: minLimit(coreLimits),
     // Uses the innermost visible cgroup, because in a container the process's own path often does not exist.
     throttledSeconds:
       cpu.map(directory => readThrottledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
@@ -90,12 +90,12 @@ function findHierarchy(text: string): Hierarchy {
     rows.find(([, controllers = '']) => controllers.split(',').includes(controller))?.[2] ?? '/'
   const isV2 = !rows.some(([, controllers = '']) => controllers.split(',').includes('memory'))
   if (isV2) {
-    const own = rows.find(([number]) => number === '0')?.[2] ?? '/'
-    return { memory: withAncestors(ROOT, own), cpu: withAncestors(ROOT, own), isV2 }
+    const cgroupPath = rows.find(([number]) => number === '0')?.[2] ?? '/'
+    return { memory: withAncestors(CGROUP_ROOT, cgroupPath), cpu: withAncestors(CGROUP_ROOT, cgroupPath), isV2 }
   }
   return {
-    memory: withAncestors(`${ROOT}/memory`, pathOf('memory')),
-    cpu: withAncestors(`${ROOT}/cpu`, pathOf('cpu')),
+    memory: withAncestors(`${CGROUP_ROOT}/memory`, pathOf('memory')),
+    cpu: withAncestors(`${CGROUP_ROOT}/cpu`, pathOf('cpu')),
     isV2
   }
 }
@@ -121,11 +121,11 @@ function coreLimit(read: ReadFile, directory: string, isV2: boolean): number | n
 
 function readThrottledSeconds(read: ReadFile, directory: string, isV2: boolean): number | null {
   const text = read(`${directory}/cpu.stat`) ?? ''
-  const found = isV2 ? /^throttled_usec (\d+)$/m.exec(text) : /^throttled_time (\d+)$/m.exec(text)
-  return found === null ? null : Number(found[1]) / (isV2 ? 1e6 : 1e9)
+  const match = isV2 ? /^throttled_usec (\d+)$/m.exec(text) : /^throttled_time (\d+)$/m.exec(text)
+  return match === null ? null : Number(match[1]) / (isV2 ? 1e6 : 1e9)
 }
 
-function smallest(limits: readonly (number | null)[]): number | null {
-  const known = limits.filter(limit => limit !== null)
-  return known.length === 0 ? null : Math.min(...known)
+function minLimit(limits: readonly (number | null)[]): number | null {
+  const definedLimits = limits.filter(limit => limit !== null)
+  return definedLimits.length === 0 ? null : Math.min(...definedLimits)
 }

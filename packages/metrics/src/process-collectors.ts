@@ -21,7 +21,7 @@ interface Sample {
   readonly labels: Partial<Record<string, string | number>>
 }
 
-interface Loaded {
+interface CollectorState {
   readonly registry: Registry
   /** prom-client counts CPU time from the creation of its collector. */
   readonly cpuBefore: NodeJS.CpuUsage
@@ -30,14 +30,14 @@ interface Loaded {
 /** prom-client is loaded by the first scrape, so it adds nothing to the startup time. */
 export class ProcessCollectors {
   readonly #cells: Cells
-  #loaded: Loaded | null = null
+  #state: CollectorState | null = null
 
   constructor(cells: Cells) {
     this.#cells = cells
   }
 
   async collect(): Promise<void> {
-    const { registry, cpuBefore } = (this.#loaded ??= load())
+    const { registry, cpuBefore } = (this.#state ??= load())
     const samples = new Map<string, readonly Sample[]>()
     for (const { name, values } of await registry.getMetricsAsJSON()) samples.set(name, values)
     // A metric that this platform lacks is NaN.
@@ -61,7 +61,7 @@ export class ProcessCollectors {
   }
 }
 
-function load(): Loaded {
+function load(): CollectorState {
   const require = createRequire(import.meta.url)
   const registry = new (require('prom-client/lib/registry.js') as typeof Registry)()
   const collectors = COLLECTORS.map(name => require(`prom-client/lib/metrics/${name}.js`) as (into: Registry) => void)
@@ -75,7 +75,7 @@ function replace<Label extends string>(
   samples: readonly Sample[] = [],
   labelOf: (sample: Sample) => string
 ): void {
-  const fresh = family.blank()
-  for (const sample of samples) fresh.child(labelOf(sample)).set(sample.value)
-  family.become(fresh)
+  const newFamily = family.blank()
+  for (const sample of samples) newFamily.child(labelOf(sample)).set(sample.value)
+  family.become(newFamily)
 }

@@ -25,31 +25,31 @@ type Collect = (name: string) => Promise<readonly Sample[]>
 export function registerIn(
   registry: Registry<RegistryContentType>,
   metrics: BrokerMetrics,
-  which: 'all' | 'own'
+  scope: 'all' | 'own'
 ): () => void {
-  return registerSamples(registry, name => samplesOf(metrics, name), which)
+  return registerSamples(registry, name => samplesOf(metrics, name), scope)
 }
 
 /** As `registerIn`, for metrics that are collected elsewhere, such as in another process. */
 export function registerSamples(
   registry: Registry<RegistryContentType>,
   collect: Collect,
-  which: 'all' | 'own'
+  scope: 'all' | 'own'
 ): () => void {
-  const registered: string[] = []
+  const registeredNames: string[] = []
   const remove = (): void => {
-    for (const name of registered.splice(0)) registry.removeSingleMetric(name)
+    for (const name of registeredNames.splice(0)) registry.removeSingleMetric(name)
   }
   for (const definition of Object.values<Definition>(catalogue)) {
     const { name } = definition
-    if (which === 'own' && !name.startsWith('streambus_')) continue
+    if (scope === 'own' && !name.startsWith('streambus_')) continue
     try {
       registry.registerMetric(familyOf(definition, collect))
     } catch (error) {
       remove()
       throw error
     }
-    registered.push(name)
+    registeredNames.push(name)
   }
   return remove
 }
@@ -85,15 +85,18 @@ function familyOf({ name, help, type, labels }: Definition, collect: Collect): M
 
 /** The names and labels of a cell's lines, in the order of the snapshot's values. */
 function linesOf(name: string, labels: Sample['labels'], cell: Cell): readonly Omit<Sample, 'value'>[] {
-  const ends = [
+  const sumAndCount = [
     { metricName: `${name}_sum`, labels },
     { metricName: `${name}_count`, labels }
   ]
   if (cell instanceof Histogram) {
     const bounds = [...cell.bounds.map(formatBound), '+Inf']
-    return [...bounds.map(le => ({ metricName: `${name}_bucket`, labels: { ...labels, le } })), ...ends]
+    return [...bounds.map(le => ({ metricName: `${name}_bucket`, labels: { ...labels, le } })), ...sumAndCount]
   }
   if (cell instanceof Summary)
-    return [...SUMMARY_QUANTILES.map(quantile => ({ labels: { ...labels, quantile: String(quantile) } })), ...ends]
+    return [
+      ...SUMMARY_QUANTILES.map(quantile => ({ labels: { ...labels, quantile: String(quantile) } })),
+      ...sumAndCount
+    ]
   return [{ labels }]
 }

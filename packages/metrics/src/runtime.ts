@@ -6,7 +6,7 @@ import type { BrokerMetrics } from './broker-metrics.ts'
 import type { Cells } from './catalogue.ts'
 import { ProcessCollectors } from './process-collectors.ts'
 
-/** Fifty ticks a second cost nothing measurable and see every stall that a client could notice. */
+/** The sampling interval of event loop delay. Its cost is negligible, and it detects any stall that clients notice. */
 const TICK_MS = 20
 
 const GC_KINDS: ReadonlyMap<number, string> = new Map([
@@ -63,7 +63,7 @@ export class RuntimeMonitor {
     this.#scheduleTick()
   }
 
-  /** Leaves no timer and no observer behind. */
+  /** Cancels the timer and disconnects the GC observer. */
   stop(): void {
     this.#observer.disconnect()
     this.#timer?.cancel()
@@ -104,7 +104,7 @@ export class RuntimeMonitor {
 }
 
 /** Five seconds of event loop delay samples. */
-const WINDOW = 250
+const WINDOW_SAMPLES = 250
 
 /** Copies runtime metrics to the names that dashboards for other software expect. */
 class CompatibilityMetrics {
@@ -117,7 +117,7 @@ class CompatibilityMetrics {
   }
 
   delayed(seconds: number): void {
-    this.#delays[this.#count % WINDOW] = seconds
+    this.#delays[this.#count % WINDOW_SAMPLES] = seconds
     this.#count++
   }
 
@@ -132,17 +132,18 @@ class CompatibilityMetrics {
     cells.memoryHeapUsed.set(cells.heapUsed.value)
     cells.memoryExternal.set(cells.externalMemory.value)
     cells.memoryArrayBuffers.set(cells.arrayBuffers.value)
-    const last = this.#delays[(this.#count - 1) % WINDOW] ?? 0
-    cells.eventLoopLag.set(last)
-    cells.eventLoopLagMs.set(last * 1000)
-    const sorted = this.#delays.toSorted((a, b) => a - b)
-    const at = (share: number): number => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0
-    const sum = sorted.reduce((total, delay) => total + delay, 0)
-    cells.eventLoopLagMin.set(at(0))
-    cells.eventLoopLagMax.set(at(1))
-    cells.eventLoopLagMean.set(sorted.length === 0 ? 0 : sum / sorted.length)
-    cells.eventLoopLagP50.set(at(0.5))
-    cells.eventLoopLagP90.set(at(0.9))
-    cells.eventLoopLagP99.set(at(0.99))
+    const lastDelay = this.#delays[(this.#count - 1) % WINDOW_SAMPLES] ?? 0
+    cells.eventLoopLag.set(lastDelay)
+    cells.eventLoopLagMs.set(lastDelay * 1000)
+    const sortedDelays = this.#delays.toSorted((a, b) => a - b)
+    const quantile = (fraction: number): number =>
+      sortedDelays[Math.max(0, Math.ceil(fraction * sortedDelays.length) - 1)] ?? 0
+    const sum = sortedDelays.reduce((total, delay) => total + delay, 0)
+    cells.eventLoopLagMin.set(quantile(0))
+    cells.eventLoopLagMax.set(quantile(1))
+    cells.eventLoopLagMean.set(sortedDelays.length === 0 ? 0 : sum / sortedDelays.length)
+    cells.eventLoopLagP50.set(quantile(0.5))
+    cells.eventLoopLagP90.set(quantile(0.9))
+    cells.eventLoopLagP99.set(quantile(0.99))
   }
 }

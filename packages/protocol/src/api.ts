@@ -74,10 +74,10 @@ export const apis = {
 export type AnyApi = ApiSchema<unknown, unknown>
 
 /** StreamBus's own APIs, with keys far above Kafka's. */
-const OWN_APIS = [messages.exportMetadataApi, messages.holdCommitsApi] as const
+const STREAMBUS_APIS = [messages.exportMetadataApi, messages.holdCommitsApi] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(
-  [...Object.values(apis), ...OWN_APIS].map(schema => [schema.key, schema])
+  [...Object.values(apis), ...STREAMBUS_APIS].map(schema => [schema.key, schema])
 )
 
 /** Returns undefined for an unsupported API key. */

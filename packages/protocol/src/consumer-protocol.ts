@@ -94,10 +94,10 @@ export function encodeAssignment(
 
 function decode<T>(codec: MessageCodec<T>, data: Buffer, versionMax: number): T & { readonly version: number } {
   const reader = new WireReader(data)
-  const declared = reader.int16()
-  if (declared < 0)
-    throw new DecodeError(`version ${declared} is negative, supported versions are 0 … ${VERSION_MAX}`, 0)
-  const version = Math.min(declared, versionMax)
+  const declaredVersion = reader.int16()
+  if (declaredVersion < 0)
+    throw new DecodeError(`version ${declaredVersion} is negative, supported versions are 0 … ${VERSION_MAX}`, 0)
+  const version = Math.min(declaredVersion, versionMax)
   return { version, ...codec.decode(reader, version) }
 }
 

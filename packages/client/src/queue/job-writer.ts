@@ -14,22 +14,22 @@ import type { AddedJob, AddOptions } from './types.ts'
 const OPTIONS: readonly (keyof AddOptions)[] = ['key', 'headers', 'delay']
 /** Concurrent jobs without a key go to one partition in runs of this length, so that they share a batch. */
 const RUN_LENGTH = 100
-/** The writer notices added partitions after this time. */
+/** The maximum age of cached metadata. A refresh discovers added partitions. */
 const METADATA_AGE_MS = 30_000
 
 export class JobWriter {
   readonly #client: QueueClient
   readonly #setup: QueueSetup
   readonly #topic: string
-  readonly #partitions = new Map<number, PartitionWriter>()
-  #incoming: PendingJob[] = []
+  readonly #partitionWriters = new Map<number, PartitionWriter>()
+  #incomingJobs: PendingJob[] = []
   /** The jobs that wait for the setup or for metadata. */
-  #routing: PendingJob[] = []
+  #routingJobs: PendingJob[] = []
   #isRouting = false
   #isAborted = false
   #roundRobinIndex = nodePrng.u32()
   #metadataMs = CLOCK.monotonicMs()
-  #unsettled = 0
+  #unsettledCount = 0
   #onSettled: (() => void) | null = null
 
   constructor(client: QueueClient, setup: QueueSetup, topic: string) {
@@ -46,8 +46,17 @@ export class JobWriter {
     const headers = headersOf(options.headers)
     if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
     const { promise, resolve, reject } = Promise.withResolvers<AddedJob>()
-    this.#incoming.push({ key, value, headers, delayMs, timestamp: CLOCK.wallMs(), partition: null, resolve, reject })
-    this.#unsettled++
+    this.#incomingJobs.push({
+      key,
+      value,
+      headers,
+      delayMs,
+      timestamp: CLOCK.wallMs(),
+      partition: null,
+      resolve,
+      reject
+    })
+    this.#unsettledCount++
     if (!this.#isRouting) {
       this.#isRouting = true
       CLOCK.nextTurn(() => void this.#routeAll())
@@ -57,7 +66,7 @@ export class JobWriter {
 
   /** Resolves when every job so far has been added or has failed. Only one call may be pending. */
   async flush(): Promise<void> {
-    if (this.#unsettled === 0) return
+    if (this.#unsettledCount === 0) return
     await new Promise<void>(resolve => {
       this.#onSettled = resolve
     })
@@ -66,19 +75,19 @@ export class JobWriter {
   /** Fails all jobs that have no result yet, and sends no more. */
   abort(reason: Error): void {
     this.#isAborted = true
-    for (const job of [...this.#routing, ...this.#incoming.splice(0)]) job.reject(reason)
-    for (const writer of this.#partitions.values()) writer.abort(reason)
+    for (const job of [...this.#routingJobs, ...this.#incomingJobs.splice(0)]) job.reject(reason)
+    for (const writer of this.#partitionWriters.values()) writer.abort(reason)
   }
 
   readonly #settle = (): void => {
-    if (--this.#unsettled === 0) this.#onSettled?.()
+    if (--this.#unsettledCount === 0) this.#onSettled?.()
   }
 
   async #routeAll(): Promise<void> {
-    while (this.#incoming.length > 0) {
-      const jobs = this.#incoming
-      this.#incoming = []
-      this.#routing = jobs
+    while (this.#incomingJobs.length > 0) {
+      const jobs = this.#incomingJobs
+      this.#incomingJobs = []
+      this.#routingJobs = jobs
       try {
         await this.#setup.run()
         this.#route(await this.#withValidDelays(jobs), await this.#metadata())
@@ -86,7 +95,7 @@ export class JobWriter {
         const failure = toQueueError(error)
         for (const job of jobs) job.reject(failure)
       }
-      this.#routing = []
+      this.#routingJobs = []
     }
     this.#isRouting = false
   }
@@ -94,13 +103,13 @@ export class JobWriter {
   /** Rejects the delayed jobs that would run early, or that retention would delete before they are due. */
   async #withValidDelays(jobs: PendingJob[]): Promise<PendingJob[]> {
     if (jobs.every(({ delayMs }) => delayMs === 0)) return jobs
-    const checked = await this.#setup.checkDelays().catch(toQueueError)
+    const retentionOrError = await this.#setup.checkDelays().catch(toQueueError)
     return jobs.filter(({ delayMs, reject }) => {
-      if (delayMs === 0 || (typeof checked === 'number' && delayMs < checked)) return true
-      if (typeof checked !== 'number') reject(checked)
+      if (delayMs === 0 || (typeof retentionOrError === 'number' && delayMs < retentionOrError)) return true
+      if (typeof retentionOrError !== 'number') reject(retentionOrError)
       else {
         const reason = `topic ${this.#topic} would delete a job with a delay of ${delayMs} ms before it is due`
-        reject(new QueueError('RETENTION_TOO_SHORT', `${reason}; raise its retention.ms from ${checked}`))
+        reject(new QueueError('RETENTION_TOO_SHORT', `${reason}; raise its retention.ms from ${retentionOrError}`))
       }
       return false
     })
@@ -117,20 +126,20 @@ export class JobWriter {
 
   #route(jobs: readonly PendingJob[], partitions: readonly PartitionMetadata[]): void {
     if (this.#isAborted) return
-    const online = partitions.filter(({ leaderId }) => leaderId >= 0)
-    const choices = online.length > 0 ? online : partitions
+    const onlinePartitions = partitions.filter(({ leaderId }) => leaderId >= 0)
+    const candidates = onlinePartitions.length > 0 ? onlinePartitions : partitions
     for (const [index, job] of jobs.entries()) {
       if (index % RUN_LENGTH === 0) this.#roundRobinIndex++
-      const { partitionIndex } = choices[this.#roundRobinIndex % choices.length] as PartitionMetadata
+      const { partitionIndex } = candidates[this.#roundRobinIndex % candidates.length] as PartitionMetadata
       this.#writerOf(job.key === null ? partitionIndex : partitionForKey(job.key, partitions.length)).push(job)
     }
   }
 
   #writerOf(partition: number): PartitionWriter {
     const writer =
-      this.#partitions.get(partition) ??
+      this.#partitionWriters.get(partition) ??
       new PartitionWriter(this.#client, this.#topic, partition, (jobs, partitions) => this.#route(jobs, partitions))
-    this.#partitions.set(partition, writer)
+    this.#partitionWriters.set(partition, writer)
     return writer
   }
 }

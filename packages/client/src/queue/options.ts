@@ -5,10 +5,11 @@ import { spelledDurationOf } from '../admin/units.ts'
 import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
 
 /** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
-export function checkNames(what: string, options: unknown, known: readonly string[]): void {
-  if (typeof options !== 'object' || options === null) throw invalid(`the options of ${what}`, options, 'an object')
+export function checkNames(apiName: string, options: unknown, validNames: readonly string[]): void {
+  if (typeof options !== 'object' || options === null) throw invalid(`the options of ${apiName}`, options, 'an object')
   for (const name in options) {
-    if (!known.includes(name)) throw new TypeError(`${what} has no option ${name}; it has ${known.join(', ')}`)
+    if (!validNames.includes(name))
+      throw new TypeError(`${apiName} has no option ${name}; it has ${validNames.join(', ')}`)
   }
 }
 

@@ -17,12 +17,12 @@ export interface PendingJob extends RecordExtras {
   readonly reject: (error: Error) => void
 }
 
-/** Takes over unsent jobs without a key, because their partition is offline and another is not. */
+/** Moves unsent keyless jobs from an offline partition to the online partitions. */
 type Reroute = (jobs: readonly PendingJob[], partitions: readonly PartitionMetadata[]) => void
 
 const BATCH_BYTES = 256 * 1024
-/** The broker has forgotten an idle producer. It wrote nothing, so a new producer id may send the batch again. */
-const EXPIRED_PRODUCER: ReadonlySet<number> = new Set([
+/** Errors for an expired producer id. The broker wrote nothing, so the batch may be resent with a new id. */
+const EXPIRED_PRODUCER_ERRORS: ReadonlySet<number> = new Set([
   Errors.UNKNOWN_PRODUCER_ID.code,
   Errors.OUT_OF_ORDER_SEQUENCE_NUMBER.code
 ])
@@ -33,9 +33,9 @@ export class PartitionWriter {
   readonly #topic: string
   readonly #partition: number
   readonly #reroute: Reroute
-  #pending: PendingJob[] = []
+  #pendingJobs: PendingJob[] = []
   /** The batch in flight, which the broker may have written. */
-  #sent: PendingJob[] = []
+  #inFlightJobs: PendingJob[] = []
   /** Null until a producer id is assigned. A failed batch leaves a sequence gap, so the next one needs a new id. */
   #writer: BatchWriter | null = null
   #batchBytes = BATCH_BYTES
@@ -49,34 +49,36 @@ export class PartitionWriter {
   }
 
   push(job: PendingJob): void {
-    this.#pending.push(job)
+    this.#pendingJobs.push(job)
     if (!this.#isRunning) void this.#run()
   }
 
   abort(reason: Error): void {
-    for (const job of this.#sent.splice(0)) job.reject(uncertain(reason))
-    for (const job of this.#pending.splice(0)) job.reject(reason)
+    for (const job of this.#inFlightJobs.splice(0)) job.reject(unconfirmedError(reason))
+    for (const job of this.#pendingJobs.splice(0)) job.reject(reason)
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true
-    while (this.#pending.length > 0) {
-      const isNew = this.#writer === null
+    while (this.#pendingJobs.length > 0) {
+      const isNewProducer = this.#writer === null
       try {
         // The await also lets the caller push its other jobs.
         const writer = await (this.#writer ?? this.#newWriter())
         this.#writer = writer
         // Jobs stay pending until there is a leader, so that they can be rerouted, or fail as certainly not added.
-        const connection = await this.#client.retry(async () => (this.#pending.length === 0 ? null : this.#leader()))
-        if (connection === null || this.#pending.length === 0) continue
-        this.#sent = this.#fill(writer)
+        const connection = await this.#client.retry(async () =>
+          this.#pendingJobs.length === 0 ? null : this.#leader()
+        )
+        if (connection === null || this.#pendingJobs.length === 0) continue
+        this.#inFlightJobs = this.#fill(writer)
         const baseOffset = await this.#send(writer.seal().bytes, connection)
-        for (const [index, job] of this.#sent.splice(0).entries()) {
+        for (const [index, job] of this.#inFlightJobs.splice(0).entries()) {
           job.resolve(addedJob(this.#partition, baseOffset + index))
         }
       } catch (error) {
         this.#writer = null
-        this.#recover(this.#sent.splice(0), error, isNew)
+        this.#recover(this.#inFlightJobs.splice(0), error, isNewProducer)
       }
     }
     this.#isRunning = false
@@ -85,11 +87,14 @@ export class PartitionWriter {
   async #leader(): Promise<Connection> {
     const { cluster } = this.#client
     const { partitions } = await cluster.topic(this.#topic)
-    const online = partitions.filter(({ leaderId }) => leaderId >= 0)
-    if (online.length > 0 && online.every(({ partitionIndex }) => partitionIndex !== this.#partition)) {
-      const keyless = this.#pending.filter(({ key }) => key === null)
-      this.#pending = this.#pending.filter(({ key }) => key !== null)
-      this.#reroute(keyless, partitions)
+    const onlinePartitions = partitions.filter(({ leaderId }) => leaderId >= 0)
+    if (
+      onlinePartitions.length > 0 &&
+      onlinePartitions.every(({ partitionIndex }) => partitionIndex !== this.#partition)
+    ) {
+      const keylessJobs = this.#pendingJobs.filter(({ key }) => key === null)
+      this.#pendingJobs = this.#pendingJobs.filter(({ key }) => key !== null)
+      this.#reroute(keylessJobs, partitions)
     }
     return (await cluster.leader(this.#topic, this.#partition)).connection
   }
@@ -100,18 +105,18 @@ export class PartitionWriter {
   }
 
   #fill(writer: BatchWriter): PendingJob[] {
-    for (const job of this.#pending) {
+    for (const job of this.#pendingJobs) {
       if (writer.recordCount > 0 && writer.sizeWith(job.key, job.value, job) > this.#batchBytes) break
       writer.append(job.key, job.value, job)
     }
-    return this.#pending.splice(0, writer.recordCount)
+    return this.#pendingJobs.splice(0, writer.recordCount)
   }
 
-  #send(records: Buffer, first: Connection): Promise<number> {
+  #send(records: Buffer, firstConnection: Connection): Promise<number> {
     const topicData = [{ name: this.#topic, partitionData: [{ index: this.#partition, records }] }]
     let attempts = 0
     return this.#client.retry(async () => {
-      const connection = attempts++ === 0 ? first : await this.#leader()
+      const connection = attempts++ === 0 ? firstConnection : await this.#leader()
       const request = { acks: -1, timeoutMs: REQUEST_TIMEOUT_MS - 1000, topicData }
       const result = (await connection.send(produceApi, request)).responses[0]?.partitionResponses[0]
       check(`partition ${this.#partition} of ${this.#topic}`, result)
@@ -123,14 +128,14 @@ export class PartitionWriter {
     const code = error instanceof BrokerError ? error.code : 0
     const isSplittable = code === Errors.MESSAGE_TOO_LARGE.code && jobs.length > 1
     if (isSplittable) this.#batchBytes /= 2
-    if (isSplittable || (EXPIRED_PRODUCER.has(code) && !isNewProducer)) {
-      this.#pending = [...jobs, ...this.#pending]
+    if (isSplittable || (EXPIRED_PRODUCER_ERRORS.has(code) && !isNewProducer)) {
+      this.#pendingJobs = [...jobs, ...this.#pendingJobs]
       return
     }
     const failure = toQueueError(error)
     const isOutage = isTransient(error)
-    for (const job of jobs) job.reject(isOutage ? uncertain(failure) : failure)
-    if (isOutage || jobs.length === 0) for (const job of this.#pending.splice(0)) job.reject(failure)
+    for (const job of jobs) job.reject(isOutage ? unconfirmedError(failure) : failure)
+    if (isOutage || jobs.length === 0) for (const job of this.#pendingJobs.splice(0)) job.reject(failure)
   }
 }
 
@@ -138,6 +143,6 @@ function addedJob(partition: number, offset: number): AddedJob {
   return { id: `${partition}:${offset}`, partition, offset }
 }
 
-function uncertain(cause: Error): QueueError {
+function unconfirmedError(cause: Error): QueueError {
   return new QueueError('ADD_UNCONFIRMED', `the job may or may not have been added: ${cause.message}`, { cause })
 }

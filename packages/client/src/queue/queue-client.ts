@@ -20,7 +20,7 @@ import { checkNames, invalid, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
 export const CLOCK: Required<Omit<Clock, 'skips'>> = { ...nodeClock, nextTurn: inNextTurn }
-/** Half of the retry time, so that a request to a hung broker is repeated on another. */
+/** About half of the retry timeout, so that a request to a hung broker can be retried on another broker. */
 export const REQUEST_TIMEOUT_MS = DEFAULT_RETRY.totalMs / 2 - 1000
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 
@@ -64,7 +64,7 @@ export class QueueClient {
     if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
     const options = { address, clientId: this.#clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS }
     return Connection.open(options).catch(error => {
-      // Otherwise every request to any broker would first wait for this one's connect timeout.
+      // Avoid this broker, or each request that any broker can serve would first wait for the connect timeout.
       this.cluster.avoid(address)
       throw error
     })
@@ -91,10 +91,10 @@ function tlsOf(tls: ConnectionOptions['tls']): ClientTls | null {
   const options = tls === true ? {} : tls
   checkNames('tls', options, ['ca', 'cert', 'key', 'passphrase', 'rejectUnauthorized'])
   const { rejectUnauthorized, ...material } = options
-  const texts = Object.entries(material).flatMap(([name, value]) =>
+  const stringEntries = Object.entries(material).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value instanceof Uint8Array ? Buffer.from(value).toString() : value] as const]
   )
-  return { ...Object.fromEntries(texts), checksHostName: true, checksCertificate: rejectUnauthorized !== false }
+  return { ...Object.fromEntries(stringEntries), checksHostName: true, checksCertificate: rejectUnauthorized !== false }
 }
 
 function checkedSasl(sasl: SaslOptions): SaslOptions {

@@ -28,7 +28,7 @@ export interface QueueSetupOptions {
   readonly onWarning: (error: Error) => void
 }
 
-/** A job with the longest delay then has another week to run. */
+/** Twice the maximum delay, so that a job with that delay is retained for a week after it is due. */
 const RETENTION_MS = 2 * DELAY_MS_MAX
 const TOPIC_CONFIGS = [
   { name: 'retention.ms', value: String(RETENTION_MS) },
@@ -46,7 +46,7 @@ const DELAY_CHECK_MS = 10_000
 export class QueueSetup {
   readonly #options: QueueSetupOptions
   readonly #group: ConfigResource
-  #done: Promise<void> | null = null
+  #setupPromise: Promise<void> | null = null
   /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
   #resetValue: string | null = null
   #hasWarnedOfSkips = false
@@ -57,26 +57,26 @@ export class QueueSetup {
     this.#group = { type: 'group', name: options.groupId }
   }
 
-  /** Runs once, or again after a failure. */
+  /** Runs the setup once. If it failed, the next call retries it. */
   run(): Promise<void> {
-    this.#done ??= this.#setUp().catch(error => {
-      this.#done = null
+    this.#setupPromise ??= this.#setUp().catch(error => {
+      this.#setupPromise = null
       throw error
     })
-    return this.#done
+    return this.#setupPromise
   }
 
   /** The coordinator decides where a new group starts, so it must know the settings before a worker joins. */
   async runForWorker(): Promise<void> {
     const { client, groupId, settings } = this.#options
     await this.run()
-    const current = await this.#describe(this.#group)
+    const groupConfigs = await this.#describe(this.#group)
     // A producer enables delays only in its own group.
-    if (current !== null && !settings.some(({ name }) => name === DELAY_SETTING)) {
-      await this.#configure([{ option: null, name: DELAY_SETTING, value: 'true' }], current)
+    if (groupConfigs !== null && !settings.some(({ name }) => name === DELAY_SETTING)) {
+      await this.#configure([{ option: null, name: DELAY_SETTING, value: 'true' }], groupConfigs)
     }
-    await this.#initializeGroup(current)
-    const value = this.#resetPolicy(current)
+    await this.#initializeGroup(groupConfigs)
+    const value = this.#resetPolicy(groupConfigs)
     if (value === null) return
     const coordinator = async (): Promise<number[]> => [await findCoordinator(client.cluster, groupId)]
     await this.#awaitSettings([{ name: RESET_SETTING, value }], coordinator)
@@ -87,21 +87,21 @@ export class QueueSetup {
     const atMs = CLOCK.monotonicMs()
     if (this.#delayCheck !== null && atMs - this.#delayCheck.atMs < DELAY_CHECK_MS) return this.#delayCheck.retentionMs
     const { groupId, topic } = this.#options
-    const current = await this.#describe(this.#group)
-    if (current === null) {
+    const groupConfigs = await this.#describe(this.#group)
+    if (groupConfigs === null) {
       const reason = `cannot check that group ${groupId} has ${DELAY_SETTING}=true, so the job might run early`
       throw new QueueError(
         'GROUP_AUTHORIZATION_FAILED',
         `${reason}; delays require the DescribeConfigs ACL on the group`
       )
     }
-    const entry = current.get(DELAY_SETTING)
+    const entry = groupConfigs.get(DELAY_SETTING)
     const isDeclined = this.#options.settings.some(({ name, value }) => name === DELAY_SETTING && value === 'false')
     if (isDeclined || (entry?.isOwn && !isSame(entry.value, 'true'))) {
       const reason = `group ${groupId} has ${DELAY_SETTING}=false, so the job would run early`
       throw new QueueError('DELAYS_DISABLED', `${reason}; create the queue with delays: true`)
     }
-    await this.#configure([{ option: 'delay', name: DELAY_SETTING, value: 'true' }], current)
+    await this.#configure([{ option: 'delay', name: DELAY_SETTING, value: 'true' }], groupConfigs)
     const retentionMs = Number((await this.#describe({ type: 'topic', name: topic.name }))?.get('retention.ms')?.value)
     this.#delayCheck = { atMs, retentionMs: retentionMs >= 0 ? retentionMs : Number.POSITIVE_INFINITY }
     return this.#delayCheck.retentionMs
@@ -110,28 +110,28 @@ export class QueueSetup {
   async #setUp(): Promise<void> {
     const { topic, groupId, settings } = this.#options
     await this.#checkBroker()
-    const current = await this.#describe(this.#group)
-    if (current !== null) this.#checkSupport(settings, current)
+    const groupConfigs = await this.#describe(this.#group)
+    if (groupConfigs !== null) this.#checkSupport(settings, groupConfigs)
     const isNew = await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
-    if (current === null) this.#warnUnchecked()
-    const applied = current === null ? [] : await this.#configure(settings, current)
-    this.#resetValue = applied.find(({ name }) => name === RESET_SETTING)?.value ?? null
+    if (groupConfigs === null) this.#warnUnchecked()
+    const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
+    this.#resetValue = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
     // A plain producer on an existing topic must not create a group that no worker may ever join.
     const hasGroupOptions = groupId !== topic.name || settings.some(({ option }) => option !== null)
-    if (isNew || hasGroupOptions) await this.#initializeGroup(current)
+    if (isNew || hasGroupOptions) await this.#initializeGroup(groupConfigs)
   }
 
   /** The group's own share.auto.offset.reset. Null if it has none, or if the principal may not read it. */
-  #resetPolicy(current: Configs | null): string | null {
-    const entry = current?.get(RESET_SETTING)
+  #resetPolicy(groupConfigs: Configs | null): string | null {
+    const entry = groupConfigs?.get(RESET_SETTING)
     return entry?.isOwn ? entry.value : this.#resetValue
   }
 
-  /** Gives the group a backlog, and so metrics, that includes the jobs which precede its first worker. */
-  async #initializeGroup(current: Configs | null): Promise<void> {
+  /** Initializes the group's offsets, so that its backlog and metrics include jobs added before a worker joins. */
+  async #initializeGroup(groupConfigs: Configs | null): Promise<void> {
     const { client, groupId, topic, onWarning } = this.#options
-    const policy = this.#resetPolicy(current)
-    const isApacheKafka = current?.has(DELAY_SETTING) === false
+    const policy = this.#resetPolicy(groupConfigs)
+    const isApacheKafka = groupConfigs?.has(DELAY_SETTING) === false
     if (policy !== null && (isApacheKafka || policy.trim().toLowerCase() !== 'earliest')) return
     if ((await initializeGroup(client, groupId, topic.name)) || policy !== null || this.#hasWarnedOfSkips) return
     this.#hasWarnedOfSkips = true
@@ -148,8 +148,10 @@ export class QueueSetup {
     throw new QueueError('UNSUPPORTED', `${reason}; upgrade it (Apache Kafka: to 4.2 or newer)`)
   }
 
-  #checkSupport(settings: readonly GroupSetting[], current: Configs): void {
-    const missing = settings.find(setting => setting.option !== null && !current.has(setting.name) && !isOff(setting))
+  #checkSupport(settings: readonly GroupSetting[], groupConfigs: Configs): void {
+    const missing = settings.find(
+      setting => setting.option !== null && !groupConfigs.has(setting.name) && !isOff(setting)
+    )
     if (missing === undefined) return
     const reason = `the ${missing.option} option needs the group setting ${missing.name}, which this broker does not have`
     throw new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a StreamBus broker`)
@@ -164,32 +166,34 @@ export class QueueSetup {
   }
 
   /** Resolves to the settings that are now in effect, once the topic's leaders know them. */
-  async #configure(settings: readonly GroupSetting[], current: Configs): Promise<GroupSetting[]> {
+  async #configure(settings: readonly GroupSetting[], groupConfigs: Configs): Promise<GroupSetting[]> {
     const { groupId, onWarning } = this.#options
-    this.#checkSupport(settings, current)
-    const desired = settings.filter(setting => shouldApply(setting, current))
+    this.#checkSupport(settings, groupConfigs)
+    const desiredSettings = settings.filter(setting => shouldApply(setting, groupConfigs))
     // An explicit option is stored even if it equals the default, unless the principal may not store it.
-    const changes = desired.filter(({ name, value }) => !current.get(name)?.isOwn || !hasValue(current, name, value))
-    const deadLetterTopic = desired.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
-    const isAllowed = await this.#set(changes, true)
-    const unmet = isAllowed ? [] : changes.filter(({ name, value }) => !hasValue(current, name, value))
-    if (unmet.length > 0) {
-      const list = unmet.map(({ name, value }) => `${name}=${value}`).join(', ')
+    const changes = desiredSettings.filter(
+      ({ name, value }) => !groupConfigs.get(name)?.isOwn || !hasValue(groupConfigs, name, value)
+    )
+    const deadLetterTopic = desiredSettings.find(({ name }) => name === DEAD_LETTER_SETTING)?.value ?? ''
+    const isAllowed = await this.#alterConfigs(changes, true)
+    const unmetSettings = isAllowed ? [] : changes.filter(({ name, value }) => !hasValue(groupConfigs, name, value))
+    if (unmetSettings.length > 0) {
+      const list = unmetSettings.map(({ name, value }) => `${name}=${value}`).join(', ')
       const remedy = 'an administrator must set that, or grant AlterConfigs on the group'
       const error = new QueueError('GROUP_AUTHORIZATION_FAILED', `group ${groupId} needs ${list}; ${remedy}`)
-      if (unmet.some(({ option }) => option !== null)) throw error
+      if (unmetSettings.some(({ option }) => option !== null)) throw error
       // Initializing the group replaces the reset policy.
-      if (unmet.some(({ name }) => name !== RESET_SETTING)) onWarning(error)
+      if (unmetSettings.some(({ name }) => name !== RESET_SETTING)) onWarning(error)
     }
-    if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic, current)
-    if (isAllowed) await this.#set(changes, false)
-    const applied = desired.filter(setting => !unmet.includes(setting))
-    await this.#awaitSettings(applied, () => this.#leaders())
-    return applied
+    if (deadLetterTopic !== '') await this.#ensureDeadLetterTopic(deadLetterTopic, groupConfigs)
+    if (isAllowed) await this.#alterConfigs(changes, false)
+    const appliedSettings = desiredSettings.filter(setting => !unmetSettings.includes(setting))
+    await this.#awaitSettings(appliedSettings, () => this.#leaders())
+    return appliedSettings
   }
 
   /** False if the principal lacks AlterConfigs. */
-  async #set(changes: readonly GroupSetting[], validateOnly: boolean): Promise<boolean> {
+  async #alterConfigs(changes: readonly GroupSetting[], validateOnly: boolean): Promise<boolean> {
     if (changes.length === 0) return true
     const { client } = this.#options
     const values = new Map(changes.map(({ name, value }) => [name, value]))
@@ -241,25 +245,25 @@ export class QueueSetup {
     const subject = `topic ${topic.name}`
     let wasMissing = false
     await client.retry(async () => {
-      const [found] = (await client.cluster.metadata([topic.name])).topics
-      if (found?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, found)
+      const [topicMetadata] = (await client.cluster.metadata([topic.name])).topics
+      if (topicMetadata?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, topicMetadata)
       wasMissing = true
-      const [created] = await createTopics(client.cluster, [topic])
-      if (created?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
+      const [createResult] = await createTopics(client.cluster, [topic])
+      if (createResult?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
         const remedy = 'an administrator must create it, or grant Create on it'
         throw new QueueError('TOPIC_AUTHORIZATION_FAILED', `${subject} does not exist; ${remedy}`)
       }
-      if (created?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, created)
+      if (createResult?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, createResult)
     })
     return wasMissing
   }
 
-  async #ensureDeadLetterTopic(name: string, current: Configs): Promise<void> {
+  async #ensureDeadLetterTopic(name: string, groupConfigs: Configs): Promise<void> {
     const { topic, onWarning } = this.#options
-    const source = await this.#describe({ type: 'topic', name: topic.name })
-    const bytesMax = Number(source?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
-    const size = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
-    const configs = [...TOPIC_CONFIGS, ...size, { name: DEAD_LETTER_OPT_IN, value: 'true' }]
+    const sourceConfigs = await this.#describe({ type: 'topic', name: topic.name })
+    const bytesMax = Number(sourceConfigs?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
+    const sizeConfigs = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
+    const configs = [...TOPIC_CONFIGS, ...sizeConfigs, { name: DEAD_LETTER_OPT_IN, value: 'true' }]
     try {
       await this.#ensureTopic({ name, replicationFactor: topic.replicationFactor, configs })
     } catch (error) {
@@ -267,7 +271,7 @@ export class QueueSetup {
       const reason = `cannot check that the dead-letter topic ${name} exists, and without it dead jobs stay in the backlog`
       const failure = new QueueError('TOPIC_AUTHORIZATION_FAILED', `${reason}; grant Describe on it`)
       // The broker writes the dead letters, so a group that is already configured may work without that ACL.
-      if (!hasValue(current, DEAD_LETTER_SETTING, name)) throw failure
+      if (!hasValue(groupConfigs, DEAD_LETTER_SETTING, name)) throw failure
       onWarning(failure)
     }
   }
@@ -278,8 +282,10 @@ function hasValue(configs: Configs, name: string, value: string): boolean {
 }
 
 /** Brokers accept booleans in any case. */
-function isSame(actual: string | null, desired: string): boolean {
-  return actual === desired || (/^(true|false)$/.test(desired) && actual?.trim().toLowerCase() === desired)
+function isSame(actual: string | null, desiredValue: string): boolean {
+  return (
+    actual === desiredValue || (/^(true|false)$/.test(desiredValue) && actual?.trim().toLowerCase() === desiredValue)
+  )
 }
 
 /**
@@ -294,14 +300,14 @@ async function initializeGroup(client: QueueClient, groupId: string, topic: stri
   const initialize = async (): Promise<boolean> => {
     if (await hasState()) return true
     const partitions = (await cluster.topic(topic)).partitions.map((_, partition) => partition)
-    const starts = await logOffsets(cluster, new Map([[topic, partitions]]), EARLIEST, new MissingBrokers())
+    const startOffsets = await logOffsets(cluster, new Map([[topic, partitions]]), EARLIEST, new MissingBrokers())
     // The leader of a partition that is offline now moves offset 0 up to its log start.
-    const offsets = partitions.map(partition => ({ topic, partition, offset: starts.get(topic, partition) ?? 0 }))
+    const offsets = partitions.map(partition => ({ topic, partition, offset: startOffsets.get(topic, partition) ?? 0 }))
     // AlterShareGroupOffsets is unconditional, and a slow leader may have left another worker time to consume and
     // leave.
     if (await hasState()) return true
-    const [rejected] = await alterShareOffsets(cluster, groupId, offsets)
-    if (rejected !== undefined) throw rejected.error
+    const [failure] = await alterShareOffsets(cluster, groupId, offsets)
+    if (failure !== undefined) throw failure.error
     return true
   }
   try {

@@ -15,12 +15,12 @@ import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
 
-/** Errors that continue for this long are an outage. A pause this long ends it. */
+/** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
 const OUTAGE_MS = 5000
 const OUTAGE_REPEAT_MS = 30_000
-/** A job also looks early if the broker's clock is ahead, so the setting is read, at most this often. */
+/** The minimum interval between reads of the delay setting. Clock skew can also make a job appear early. */
 const EARLY_JOB_CHECK_MS = 30_000
-/** A `close` ends at most this long after its deadline. */
+/** `close` resolves at most this long after its deadline. */
 export const CLOSE_MARGIN_MS = 3000
 const TIMER_MS_MAX = 2 ** 31 - 1
 
@@ -165,16 +165,16 @@ export function guarded<Args extends unknown[]>(
 
 /** Reports retried errors during an outage, but not during a routine failover. */
 function outageReporter(report: (error: Error) => void): (error: unknown) => void {
-  let firstMs = 0
-  let lastMs = Number.NEGATIVE_INFINITY
+  let firstErrorMs = 0
+  let lastErrorMs = Number.NEGATIVE_INFINITY
   let reportedMs = Number.NEGATIVE_INFINITY
   return error => {
     if (!isTransient(error)) return report(toQueueError(error))
     const nowMs = CLOCK.monotonicMs()
-    if (nowMs - lastMs > OUTAGE_MS) firstMs = nowMs
-    lastMs = nowMs
+    if (nowMs - lastErrorMs > OUTAGE_MS) firstErrorMs = nowMs
+    lastErrorMs = nowMs
     const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
-    if ((!isTimeout && nowMs - firstMs < OUTAGE_MS) || nowMs - reportedMs < OUTAGE_REPEAT_MS) return
+    if ((!isTimeout && nowMs - firstErrorMs < OUTAGE_MS) || nowMs - reportedMs < OUTAGE_REPEAT_MS) return
     reportedMs = nowMs
     report(toQueueError(error))
   }
@@ -194,8 +194,8 @@ function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>):
     }
     if (nextCheckMs === Number.POSITIVE_INFINITY) return
     nextCheckMs = Number.POSITIVE_INFINITY
-    const fact = `job ${partition}:${offset} was delivered ${earlyMs} ms before it is due, because ${cause}`
-    onError(new QueueError('DELAYS_DISABLED', `${fact}; set the queue up with delays: true`))
+    const message = `job ${partition}:${offset} was delivered ${earlyMs} ms before it is due, because ${cause}`
+    onError(new QueueError('DELAYS_DISABLED', `${message}; set the queue up with delays: true`))
   }
   return delivery => {
     const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
@@ -220,17 +220,17 @@ export class CloseDeadline {
 
   /** Resolves when the work is done, or `marginMs` after the deadline. Only one call may be pending. */
   async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
-    const late = Promise.withResolvers<void>()
+    const timeout = Promise.withResolvers<void>()
     const arm = () => {
-      const leftMs = this.#atMs + marginMs - CLOCK.monotonicMs()
-      return CLOCK.after(Math.min(Math.max(0, Math.ceil(leftMs)), TIMER_MS_MAX), late.resolve)
+      const remainingMs = this.#atMs + marginMs - CLOCK.monotonicMs()
+      return CLOCK.after(Math.min(Math.max(0, Math.ceil(remainingMs)), TIMER_MS_MAX), timeout.resolve)
     }
     let timer = arm()
     this.#rearm = () => {
       timer.cancel()
       timer = arm()
     }
-    await Promise.race([work, late.promise])
+    await Promise.race([work, timeout.promise])
     this.#rearm = null
     timer.cancel()
   }

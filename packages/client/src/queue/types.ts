@@ -20,7 +20,7 @@ export type SaslOptions =
       readonly username: string
       readonly password: string
     }
-  /** A function is called for each new connection. */
+  /** If `token` is a function, it is called for each new connection. */
   | { readonly mechanism: 'OAUTHBEARER'; readonly token: string | (() => string | Promise<string>) }
 
 export interface ConnectionOptions {
@@ -44,9 +44,9 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly group?: string | undefined
   /** Default: `'json'`. With `'bytes'`, the data is a `Uint8Array`. */
   readonly codec?: 'json' | 'bytes' | Codec<Data> | undefined
-  /** How often a job is delivered at most. */
+  /** The maximum number of delivery attempts per job. */
   readonly attempts?: number | undefined
-  /** The wait before the second attempt. It doubles with each further one, and has jitter. */
+  /** The backoff before the second attempt. It doubles with each further attempt, and has jitter. */
   readonly backoff?: Duration | undefined
   readonly backoffMax?: Duration | undefined
   /** Whether jobs with the same key run one at a time, in the order in which they were added. */
@@ -57,7 +57,7 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly deadLetter?: boolean | string | undefined
   /** How long the job of an unresponsive worker stays locked. A running job's lock is renewed. */
   readonly lockDuration?: Duration | undefined
-  /** These two apply only when the queue creates its topic. Default: the broker's. */
+  /** `partitions` and `replicationFactor` apply only when the queue creates its topic. Default: the broker's. */
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
   /** Receives the errors that no promise reports, such as a lost lock or an outage. Default: `console.error`. */
@@ -69,7 +69,7 @@ export interface AddOptions {
   readonly key?: string | null | undefined
   /** `streambus.delay.ms` and `streambus.redriven.from` are dropped, so that a job's headers can be passed on. */
   readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
-  /** At most seven days. */
+  /** How long to delay the first delivery. At most seven days. */
   readonly delay?: Duration | undefined
 }
 
@@ -92,14 +92,14 @@ export interface Job<Data = unknown> extends AddedJob {
   readonly signal: AbortSignal
 }
 
-/** Returning completes the job, throwing retries it, and throwing a `RejectError` fails it for good. */
+/** Returning completes the job, throwing retries it, and throwing a `RejectError` fails it permanently. */
 export type Handler<Data = unknown> = (job: Job<Data>) => unknown
 
 export interface WorkerOptions<Data = unknown> {
   /** How many handlers run at once. Default 1. */
   readonly concurrency?: number | undefined
   /**
-   * The most jobs that a worker acquires ahead of a free slot, which it does only for short jobs. Default: 256 on
+   * How many jobs a worker may acquire beyond its concurrency. It prefetches only when jobs are short. Default: 256 on
    * StreamBus, and 0 on other brokers.
    */
   readonly prefetch?: number | undefined

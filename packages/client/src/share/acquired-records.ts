@@ -20,16 +20,16 @@ export function walkAcquired(
 ): void {
   const ranges = acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset)
   let index = 0
-  let next = 0
+  let nextOffset = 0
   /** Passes the acquired offsets below `end` that have not been visited to `visit`. */
   const skipTo = (end: number, visit: AcquiredVisitor['gap']): void => {
     for (let range = ranges[index]; range !== undefined && range.firstOffset < end; range = ranges[++index]) {
-      const first = Math.max(next, range.firstOffset)
+      const first = Math.max(nextOffset, range.firstOffset)
       const last = Math.min(end - 1, range.lastOffset)
       if (first <= last) visit(first, last)
       if (range.lastOffset >= end) break
     }
-    next = Math.max(next, end)
+    nextOffset = Math.max(nextOffset, end)
   }
   const gap = visitor.gap.bind(visitor)
   try {
@@ -37,8 +37,9 @@ export function walkAcquired(
       skipTo(record.offset, gap)
       const range = ranges[index]
       if (range === undefined) return false
-      if (record.offset >= Math.max(next, range.firstOffset)) visitor.record(record.toRecord(), range.deliveryCount)
-      next = Math.max(next, record.offset + 1)
+      if (record.offset >= Math.max(nextOffset, range.firstOffset))
+        visitor.record(record.toRecord(), range.deliveryCount)
+      nextOffset = Math.max(nextOffset, record.offset + 1)
       return true
     })
   } catch (error) {

@@ -3,13 +3,13 @@
 export interface Source {
   /** Whether the session can send a fetch now. */
   readonly canFetch: boolean
-  /** Whether its last fetch returned records. A new session counts as busy. */
+  /** Whether the session's last fetch returned records. A new session counts as busy. */
   readonly isBusy: boolean
   /** Whether the fetch would carry acknowledgements, whose confirmation must not wait for records. */
   readonly hasOutcomes: boolean
-  /** When its last fetch was sent. */
+  /** When the session's last fetch was sent. */
   readonly fetchedMs: number
-  /** MaxRecords of its fetches in flight. */
+  /** The total MaxRecords of the session's fetches in flight. */
   readonly reserved: number
 }
 
@@ -34,7 +34,7 @@ export function grantFetches<S extends Source>(
   nowMs: number
 ): Map<S, Grant> {
   const grants = new Map<S, Grant>()
-  let free = sources.reduce((left, { reserved }) => left - reserved, freeCapacity)
+  let unreservedCapacity = sources.reduce((capacity, { reserved }) => capacity - reserved, freeCapacity)
   const isAnyBusy = sources.some(({ isBusy }) => isBusy)
   const candidates = sources
     .filter(({ canFetch, isBusy, fetchedMs }) => canFetch && (!isAnyBusy || isBusy || nowMs - fetchedMs >= ROTATION_MS))
@@ -42,11 +42,11 @@ export function grantFetches<S extends Source>(
   const longPollRecordsMax = Math.max(1, Math.floor(freeCapacity / sources.length))
   const longPollMs = freeCapacity >= sources.length ? IDLE_WAIT_MS : ROTATION_MS
   for (const [index, source] of candidates.entries()) {
-    if (free <= 0) break
-    const share = Math.ceil(free / (candidates.length - index))
-    const maxRecords = isAnyBusy ? share : Math.min(share, longPollRecordsMax)
+    if (unreservedCapacity <= 0) break
+    const fairShare = Math.ceil(unreservedCapacity / (candidates.length - index))
+    const maxRecords = isAnyBusy ? fairShare : Math.min(fairShare, longPollRecordsMax)
     grants.set(source, { maxRecords, maxWaitMs: isAnyBusy || source.hasOutcomes ? 0 : longPollMs })
-    free -= maxRecords
+    unreservedCapacity -= maxRecords
   }
   return grants
 }

@@ -44,7 +44,7 @@ export interface Ack {
   readonly lastOffset: number
   readonly type: number
   readonly lock: Lock | null
-  /** Whether it must be the partition's only acknowledgement in its request. */
+  /** Whether this acknowledgement must be the only one for its partition in a request. */
   readonly mustSendAlone: boolean
 }
 
@@ -56,22 +56,22 @@ export interface PartitionLocksOptions {
 }
 
 const CONFIRMED: AckResult = { isConfirmed: true }
-/** A lock is renewed after this share of its duration, which leaves time for a failover. */
-const RENEWAL_SHARE = 1 / 3
+/** A lock is renewed after this fraction of its duration, which leaves time for a failover. */
+const RENEWAL_FRACTION = 1 / 3
 /**
  * Brokers report share.renew.acknowledge.enable=false with the same error code as a lost lock, and a worker may lack
- * the ACL to read that setting. An unknown message counts as a lost lock, which is the safe mistake.
+ * the ACL to read that setting. An unknown message counts as a lost lock, which is the safer assumption.
  */
 const RENEWAL_DISABLED = /not enabled|disabled|share\.renew/i
 /** INVALID_REQUEST: the offset is beyond those acquired, as after an offset reset or an unclean election. */
-const NOT_LOCKED: ReadonlySet<number> = new Set([Errors.INVALID_RECORD_STATE.code, Errors.INVALID_REQUEST.code])
+const NOT_LOCKED_ERRORS: ReadonlySet<number> = new Set([Errors.INVALID_RECORD_STATE.code, Errors.INVALID_REQUEST.code])
 
 export class PartitionLocks {
   readonly partition: number
   readonly #options: PartitionLocksOptions
   readonly #locks = new Map<number, Lock>()
-  /** Locks from an earlier session. Only a key-ordered group keeps them, which a renewal finds out. */
-  readonly #unverified = new Set<Lock>()
+  /** Locks from an earlier session. Only a key-ordered group keeps them, so each is verified by a renewal. */
+  readonly #unverifiedLocks = new Set<Lock>()
   #renewals: Ack[] = []
   #outcomes: Ack[] = []
 
@@ -92,9 +92,9 @@ export class PartitionLocks {
     return this.#outcomes.length > 0
   }
 
-  /** A fetch could acquire such a record again, and the old delivery's acknowledgement would apply to the new one. */
+  /** While true, a fetch could reacquire a record, and the old acknowledgement would apply to the new delivery. */
   get hasUnverified(): boolean {
-    return this.#unverified.size > 0
+    return this.#unverifiedLocks.size > 0
   }
 
   /** Whether an acknowledgement of the caller still has no result. */
@@ -103,8 +103,8 @@ export class PartitionLocks {
   }
 
   add(lock: Lock): void {
-    const earlier = this.#locks.get(lock.delivery.offset)
-    if (earlier?.isSettling === false) this.#lose(earlier, 'the broker has delivered the record again')
+    const previousLock = this.#locks.get(lock.delivery.offset)
+    if (previousLock?.isSettling === false) this.#markLost(previousLock, 'the broker has delivered the record again')
     this.#locks.set(lock.delivery.offset, lock)
   }
 
@@ -128,22 +128,22 @@ export class PartitionLocks {
       const ageMs = nowMs - lock.sinceMs
       if (ageMs >= lock.durationMs && !lock.isSettling) {
         const cause = lock.canRenew ? 'it could not be renewed in time' : 'the broker or group does not allow renewal'
-        this.#lose(lock, `it expired after ${lock.durationMs} ms, because ${cause}`)
-      } else if (ageMs >= lock.durationMs * RENEWAL_SHARE) this.#renew(lock)
+        this.#markLost(lock, `it expired after ${lock.durationMs} ms, because ${cause}`)
+      } else if (ageMs >= lock.durationMs * RENEWAL_FRACTION) this.#renew(lock)
     }
   }
 
   /** Called when the partition leaves its session. */
   verifyAll(): void {
     for (const lock of this.#locks.values()) {
-      if (!lock.canRenew && lock.settle === null) this.#lose(lock, 'its share session has ended')
-      else this.#unverified.add(lock)
+      if (!lock.canRenew && lock.settle === null) this.#markLost(lock, 'its share session has ended')
+      else this.#unverifiedLocks.add(lock)
       this.#renew(lock)
     }
   }
 
   loseAll(reason: string, cause?: unknown): void {
-    for (const lock of this.#locks.values()) this.#lose(lock, reason, cause)
+    for (const lock of this.#locks.values()) this.#markLost(lock, reason, cause)
     this.#outcomes = []
     this.#renewals = []
   }
@@ -151,16 +151,16 @@ export class PartitionLocks {
   /** Removes the acknowledgements for one request from the queue, sorted by offset. */
   take(kind: 'renewals' | 'outcomes'): Ack[] {
     const isRenewal = kind === 'renewals'
-    const queued = (isRenewal ? this.#renewals : this.#outcomes).filter(
+    const queuedAcks = (isRenewal ? this.#renewals : this.#outcomes).filter(
       ({ lock }) => lock === null || (lock.lost === null && !(isRenewal && lock.settle !== null))
     )
-    const taken = queued.splice(0, queued[0]?.mustSendAlone ? 1 : queued.length)
-    if (isRenewal) this.#renewals = queued
+    const acks = queuedAcks.splice(0, queuedAcks[0]?.mustSendAlone ? 1 : queuedAcks.length)
+    if (isRenewal) this.#renewals = queuedAcks
     else {
-      this.#outcomes = queued
-      for (const { lock } of taken) if (lock !== null) lock.isSettling = true
+      this.#outcomes = queuedAcks
+      for (const { lock } of acks) if (lock !== null) lock.isSettling = true
     }
-    return taken.sort((a, b) => a.firstOffset - b.firstOffset)
+    return acks.sort((a, b) => a.firstOffset - b.firstOffset)
   }
 
   /** `durationMs` is the response's lock duration, or 0 if it has none. */
@@ -168,7 +168,7 @@ export class PartitionLocks {
     for (const { lock, type } of acks) {
       if (lock === null || lock.lost !== null) continue
       if (type === AcknowledgeType.renew) {
-        this.#unverified.delete(lock)
+        this.#unverifiedLocks.delete(lock)
         lock.isRenewing = false
         lock.sinceMs = sentMs
         if (durationMs > 0) lock.durationMs = durationMs
@@ -181,21 +181,21 @@ export class PartitionLocks {
 
   /** Queues the acknowledgements of a failed request again. */
   retry(acks: readonly Ack[], mustSendAlone = false): void {
-    const again: Ack[] = []
+    const retryAcks: Ack[] = []
     for (const ack of acks) {
       const { lock } = ack
       if (lock === null || lock.lost !== null) continue
       if (ack.type !== AcknowledgeType.renew) lock.isSettling = false
-      if (this.#locks.get(ack.firstOffset) === lock) again.push({ ...ack, mustSendAlone })
-      else if (ack.type !== AcknowledgeType.renew) this.#lose(lock, 'the broker has delivered the record again')
+      if (this.#locks.get(ack.firstOffset) === lock) retryAcks.push({ ...ack, mustSendAlone })
+      else if (ack.type !== AcknowledgeType.renew) this.#markLost(lock, 'the broker has delivered the record again')
     }
-    if (again[0]?.type === AcknowledgeType.renew) this.#renewals = [...again, ...this.#renewals]
-    else this.#outcomes = [...again, ...this.#outcomes]
+    if (retryAcks[0]?.type === AcknowledgeType.renew) this.#renewals = [...retryAcks, ...this.#renewals]
+    else this.#outcomes = [...retryAcks, ...this.#outcomes]
   }
 
   /** Handles a partition's acknowledgement error. Returns false if the error is not about the locks. */
   fail(acks: readonly Ack[], error: BrokerError): boolean {
-    if (!NOT_LOCKED.has(error.code)) {
+    if (!NOT_LOCKED_ERRORS.has(error.code)) {
       this.retry(acks)
       return false
     }
@@ -206,14 +206,15 @@ export class PartitionLocks {
       // One invalid offset fails all acknowledgements of its partition.
       this.retry(acks, true)
     } else if (first?.lock && (first.type !== AcknowledgeType.renew || first.lock.settle === null)) {
-      this.#lose(first.lock, 'the broker has released it, after an expiry, a disconnect or a failover', error)
+      this.#markLost(first.lock, 'the broker has released it, after an expiry, a disconnect or a failover', error)
     }
     return true
   }
 
   #stopRenewing(lock: Lock, error: BrokerError): void {
     lock.canRenew = false
-    if (this.#unverified.has(lock) && lock.settle === null) this.#lose(lock, 'its share session has ended', error)
+    if (this.#unverifiedLocks.has(lock) && lock.settle === null)
+      this.#markLost(lock, 'its share session has ended', error)
   }
 
   #renew(lock: Lock): void {
@@ -222,7 +223,7 @@ export class PartitionLocks {
     this.#renewals.push(ackOf(lock, AcknowledgeType.renew))
   }
 
-  #lose(lock: Lock, reason: string, cause?: unknown): void {
+  #markLost(lock: Lock, reason: string, cause?: unknown): void {
     if (lock.lost !== null) return
     const { topic, partition, onLockLost } = this.#options
     const record = `offset ${lock.delivery.offset} in partition ${partition} of ${topic}`
@@ -234,7 +235,7 @@ export class PartitionLocks {
   }
 
   #remove(lock: Lock): void {
-    this.#unverified.delete(lock)
+    this.#unverifiedLocks.delete(lock)
     if (this.#locks.get(lock.delivery.offset) === lock) this.#locks.delete(lock.delivery.offset)
   }
 }
@@ -247,8 +248,9 @@ function ackOf(lock: Lock, type: number): Ack {
 export function acknowledgementBatches(acks: readonly Ack[]) {
   const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
   for (const { firstOffset, lastOffset, type } of acks) {
-    const last = batches.at(-1)
-    if (last?.lastOffset === firstOffset - 1 && last.acknowledgeTypes[0] === type) last.lastOffset = lastOffset
+    const lastBatch = batches.at(-1)
+    if (lastBatch?.lastOffset === firstOffset - 1 && lastBatch.acknowledgeTypes[0] === type)
+      lastBatch.lastOffset = lastOffset
     else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] })
   }
   return batches

@@ -18,7 +18,7 @@ import { type Assignment, isFatal, type ShareContext, ShareMember } from './shar
 import { type Acquired, type LockTerms, ShareSession } from './share-session.ts'
 
 export interface ShareConsumerOptions {
-  /** Several consumers may share it. The caller closes it. */
+  /** Several consumers may share this client. The caller closes it. */
   readonly cluster: ClusterClient
   /** Generates the member id. */
   readonly prng: Prng
@@ -35,7 +35,7 @@ export interface ShareConsumerOptions {
   readonly onLockLost?: (delivery: Delivery, error: LockLostError) => void
   /** Called with each new assignment, which may be empty. */
   readonly onAssignment?: (partitions: readonly number[]) => void
-  /** An error that the consumer retries, without a time limit. */
+  /** Called with each error that the consumer retries, without a time limit. */
   readonly onRetry?: (error: unknown) => void
   /** Called once, after the consumer has stopped and lost its locks. */
   readonly onFatal: (error: unknown) => void
@@ -45,7 +45,7 @@ export interface ShareConsumerOptions {
 const TICK_MS = 250
 const METADATA_AGE_MS = 30_000
 /** The time without an error after which the backoff starts over. */
-const RECOVERED_MS = 5000
+const BACKOFF_RESET_MS = 5000
 const MEMBER_ID_BYTES = 16
 
 /** Starts at once, and runs until `close`, `destroy` or a fatal error. */
@@ -59,14 +59,14 @@ export class ShareConsumer {
   readonly #waiters = new Map<() => boolean, () => void>()
   #assignment: Assignment = new Map()
   #topicId = ''
-  #held = 0
+  #unacknowledgedCount = 0
   #state: 'running' | 'draining' | 'stopped' = 'running'
   #isDispatchDue = false
   #ticker: Timer
   #refresh: Timer | 'running' | null = null
   #refreshedMs = 0
   #failures = 0
-  #failedMs = Number.NEGATIVE_INFINITY
+  #lastFailureMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ShareConsumerOptions) {
     this.memberId = Buffer.from(options.prng.bytes(MEMBER_ID_BYTES)).toString('base64url')
@@ -86,7 +86,7 @@ export class ShareConsumer {
   stopFetching(): Promise<void> {
     if (this.#state === 'running') this.#state = 'draining'
     this.#dispatch()
-    return this.#until(() => [...this.#sessions.values()].every(session => session.reserved === 0))
+    return this.#waitUntil(() => [...this.#sessions.values()].every(session => session.reserved === 0))
   }
 
   /**
@@ -103,7 +103,7 @@ export class ShareConsumer {
     const isSettled = (): boolean =>
       [...this.#sessions.values()].every(session => session.isIdle) &&
       [...this.#partitions.values()].every(locks => !locks.hasUnsettled)
-    await this.#until(() => isTimedOut || isSettled())
+    await this.#waitUntil(() => isTimedOut || isSettled())
     timer.cancel()
     if (this.#state === 'stopped') return
     this.#stop('the consumer was closed')
@@ -145,15 +145,17 @@ export class ShareConsumer {
     if (isFatal(error)) return this.#fail(error)
     this.#report(error)
     if (this.#refresh === null) {
-      if (this.#nowMs() - this.#failedMs > RECOVERED_MS) this.#failures = 0
+      if (this.#nowMs() - this.#lastFailureMs > BACKOFF_RESET_MS) this.#failures = 0
       this.#refreshAfter(pauseMs(DEFAULT_RETRY, this.#failures++))
     }
-    this.#failedMs = this.#nowMs()
+    this.#lastFailureMs = this.#nowMs()
     this.#dispatchSoon()
   }
 
   #assign(assignment: Assignment): void {
-    const [before, after] = [this.#assignment, assignment].map(each => [...each].map(([id, own]) => [id, ...own]))
+    const [before, after] = [this.#assignment, assignment].map(each =>
+      [...each].map(([id, indexes]) => [id, ...indexes])
+    )
     const isFirst = this.#topicId === '' && this.#refresh === null
     if (!isFirst && String(before) === String(after)) return
     this.#assignment = assignment
@@ -189,8 +191,8 @@ export class ShareConsumer {
     this.#refreshedMs = this.#nowMs()
     if (topicId !== this.#topicId) this.#changeTopic(topicId)
     const leaders = new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
-    const assigned = this.#assignment.get(topicId) ?? []
-    for (const partition of new Set([...assigned, ...this.#partitions.keys()])) {
+    const assignedPartitions = this.#assignment.get(topicId) ?? []
+    for (const partition of new Set([...assignedPartitions, ...this.#partitions.keys()])) {
       const locks = this.#locksOf(partition)
       const isNeeded = this.#isAssigned(partition) || !locks.isEmpty
       const leaderId = leaders.get(partition) ?? -1
@@ -203,7 +205,7 @@ export class ShareConsumer {
       session.destroy()
       this.#sessions.delete(nodeId)
     }
-    // The coordinator and the metadata disagree while a topic is created again.
+    // The coordinator and the metadata disagree while a topic is being recreated.
     if (this.#assignment.size > 0 && !this.#assignment.has(topicId)) this.#refreshAfter(DEFAULT_RETRY.pauseMsMax)
     this.#dispatch()
   }
@@ -231,8 +233,8 @@ export class ShareConsumer {
   }
 
   #sessionOf(nodeId: number): ShareSession {
-    const known = this.#sessions.get(nodeId)
-    if (known !== undefined) return known
+    const existingSession = this.#sessions.get(nodeId)
+    if (existingSession !== undefined) return existingSession
     const session = new ShareSession({
       ...this.#context,
       nodeId,
@@ -269,7 +271,7 @@ export class ShareConsumer {
     })
     const isDetached = ![...this.#sessions.values()].some(({ partitions }) => partitions.has(locks.partition))
     if (isDetached) this.#refreshAfter(TICK_MS)
-    this.#held += deliveries.length
+    this.#unacknowledgedCount += deliveries.length
     for (const delivery of deliveries) if (this.#state !== 'stopped') onDelivery(delivery)
     return deliveries.length
   }
@@ -280,7 +282,7 @@ export class ShareConsumer {
     const acknowledge: Delivery['acknowledge'] = outcome => {
       assert(!isAcknowledged, 'a delivery is acknowledged once')
       isAcknowledged = true
-      this.#held--
+      this.#unacknowledgedCount--
       this.#dispatchSoon()
       return locks.acknowledge(lock, outcome)
     }
@@ -333,7 +335,7 @@ export class ShareConsumer {
     if (this.#state === 'stopped') return
     const sessions = [...this.#sessions.values()].filter(session => session.isOpen)
     for (const session of sessions) session.flush('renewals')
-    const freeCapacity = this.#state === 'running' ? this.#options.capacity() - this.#held : 0
+    const freeCapacity = this.#state === 'running' ? this.#options.capacity() - this.#unacknowledgedCount : 0
     const sources = sessions.filter(session => session.hasAssigned || session.reserved > 0)
     for (const [session, grant] of grantFetches(sources, freeCapacity, this.#nowMs())) session.fetch(grant)
     for (const session of sessions) {
@@ -343,7 +345,7 @@ export class ShareConsumer {
     this.#wakeWaiters()
   }
 
-  #until(isMet: () => boolean): Promise<void> {
+  #waitUntil(isMet: () => boolean): Promise<void> {
     return new Promise(resolve => {
       this.#waiters.set(isMet, resolve)
       this.#wakeWaiters()

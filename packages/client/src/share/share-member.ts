@@ -77,7 +77,7 @@ export class ShareMember {
       const response = await this.#send()
       if (response === null || this.#isStopped) return
       if (response.errorCode === Errors.GROUP_ID_NOT_FOUND.code && this.#epoch === JOIN_EPOCH) {
-        return this.#options.onFatal(this.#wrongType(response))
+        return this.#options.onFatal(this.#wrongGroupTypeError(response))
       }
       delayMs = this.#apply(response)
     } catch (error) {
@@ -124,7 +124,7 @@ export class ShareMember {
     return this.#hasPartitions ? response.heartbeatIntervalMs : pauseMs(policy, this.#attempts++)
   }
 
-  #wrongType({ errorCode, errorMessage }: ShareGroupHeartbeatResponse): BrokerError {
+  #wrongGroupTypeError({ errorCode, errorMessage }: ShareGroupHeartbeatResponse): BrokerError {
     const detail = `${errorMessage ?? 'it is not a share group'}; use another group id, or delete that group`
     return new BrokerError(errorByCode(errorCode), `group ${this.#options.groupId}`, detail)
   }

@@ -17,7 +17,7 @@ import type { ShareContext } from './share-member.ts'
 
 export type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 
-/** What a new lock starts with. */
+/** The initial properties of a lock. */
 export type LockTerms = Pick<Lock, 'sinceMs' | 'durationMs' | 'canRenew'> & Pick<Delivery, 'canGiveBack'>
 
 export interface ShareSessionOptions extends ShareContext {
@@ -27,11 +27,11 @@ export interface ShareSessionOptions extends ShareContext {
   readonly locksOf: (partition: number) => PartitionLocks
   /** Returns the number of records that it delivered. */
   readonly onAcquired: (locks: PartitionLocks, acquired: Acquired, terms: LockTerms) => number
-  /** The session is open, or has handled a response. `isFilled` means that a long poll returned its MaxRecords. */
+  /** Called when the session opens and after each response. `isFilled`: a long poll returned MaxRecords records. */
   readonly onProgress: (isFilled: boolean) => void
-  /** The partition has left the session. */
+  /** Called after an error has removed a partition from the session. */
   readonly onPartitionError: (error: BrokerError) => void
-  /** The session has ended. */
+  /** Called after an error has closed the session. */
   readonly onFailure: (error: unknown) => void
 }
 
@@ -43,12 +43,12 @@ interface Request {
 
 type PartitionResult = Pick<Acquired, 'partitionIndex' | 'errorCode' | 'errorMessage'>
 
-const MISSING: PartitionResult = {
+const MISSING_RESULT: PartitionResult = {
   partitionIndex: -1,
   errorCode: Errors.UNKNOWN_SERVER_ERROR.code,
   errorMessage: 'the response has no result for its acknowledgements'
 }
-/** The second request ends a long poll, or joins the next commit while the first one waits for its own. */
+/** A second request in flight can end a long poll, or join the next commit while the first awaits its commit. */
 const IN_FLIGHT_MAX = 2
 /** Longer than a coordinator failover, during which a leader cannot commit. */
 const REQUEST_TIMEOUT_MS = 15_000
@@ -69,7 +69,7 @@ export class ShareSession implements Source {
   reserved = 0
   readonly #options: ShareSessionOptions
   /** The partitions that the broker has in the session. */
-  readonly #registered = new Set<number>()
+  readonly #sessionPartitions = new Set<number>()
   #requests: Request[] = []
   #connection: Connection | null = null
   #epoch = 0
@@ -89,18 +89,18 @@ export class ShareSession implements Source {
   }
 
   get hasOutcomes(): boolean {
-    return this.#some(locks => locks.hasOutcomes)
+    return this.#somePartition(locks => locks.hasOutcomes)
   }
 
   get hasAssigned(): boolean {
-    return this.#some(locks => this.#options.isAssigned(locks.partition))
+    return this.#somePartition(locks => this.#options.isAssigned(locks.partition))
   }
 
   get canFetch(): boolean {
     const { isAssigned } = this.#options
     if (!this.#canSend || (this.reserved > 0 && !this.hasOutcomes)) return false
     // An acknowledgement in a fetch would add its partition to the session.
-    return !this.#some(locks => locks.hasUnverified || (locks.hasOutcomes && !isAssigned(locks.partition)))
+    return !this.#somePartition(locks => locks.hasUnverified || (locks.hasOutcomes && !isAssigned(locks.partition)))
   }
 
   /** The leader's connection, if a response from it is overdue. */
@@ -117,24 +117,29 @@ export class ShareSession implements Source {
   /** Fetches, with the queued acknowledgements. */
   fetch(grant: Grant): void {
     const { topicId, isAssigned } = this.#options
-    const request = this.#begin('outcomes', grant)
-    const forgotten = [...this.#registered].filter(index => !this.partitions.has(index) || !isAssigned(index))
-    for (const index of forgotten) this.#registered.delete(index)
-    const listed = [...this.partitions.values()].filter(
-      locks => request.acks.has(locks) || (isAssigned(locks.partition) && !this.#registered.has(locks.partition))
+    const request = this.#beginRequest('outcomes', grant)
+    const forgottenIndexes = [...this.#sessionPartitions].filter(
+      index => !this.partitions.has(index) || !isAssigned(index)
     )
-    for (const { partition } of listed) this.#registered.add(partition)
+    for (const index of forgottenIndexes) this.#sessionPartitions.delete(index)
+    const requestPartitions = [...this.partitions.values()].filter(
+      locks => request.acks.has(locks) || (isAssigned(locks.partition) && !this.#sessionPartitions.has(locks.partition))
+    )
+    for (const { partition } of requestPartitions) this.#sessionPartitions.add(partition)
     this.reserved += grant.maxRecords
     this.fetchedMs = request.sentMs
-    const forgottenTopicsData = forgotten.length === 0 ? [] : [{ topicId, partitions: forgotten }]
-    this.#sendFetch(grant, { topics: this.#topics(listed, request), forgottenTopicsData })
-      .then(response => this.#fetched(request, grant, response))
+    const forgottenTopicsData = forgottenIndexes.length === 0 ? [] : [{ topicId, partitions: forgottenIndexes }]
+    this.#sendFetch(grant, { topics: this.#topics(requestPartitions, request), forgottenTopicsData })
+      .then(response => this.#onFetchResponse(request, grant, response))
       .catch(error => this.#fail(error))
   }
 
   /** Sends the queued acknowledgements of one kind, as far as the pipeline allows. */
   flush(kind: 'renewals' | 'outcomes'): void {
-    while (this.#canSend && this.#some(locks => (kind === 'renewals' ? locks.hasRenewals : locks.hasOutcomes))) {
+    while (
+      this.#canSend &&
+      this.#somePartition(locks => (kind === 'renewals' ? locks.hasRenewals : locks.hasOutcomes))
+    ) {
       this.#acknowledge(kind)
     }
   }
@@ -148,7 +153,7 @@ export class ShareSession implements Source {
   async close(): Promise<void> {
     const connection = this.isOpen ? this.#connection : null
     this.#state = 'ended'
-    const body = { ...this.#identity(), shareSessionEpoch: CLOSE_EPOCH, topics: [] }
+    const body = { ...this.#nextSessionFields(), shareSessionEpoch: CLOSE_EPOCH, topics: [] }
     // If this fails, the disconnect closes the session.
     await connection?.send(shareAcknowledgeApi, body, { timeoutMs: OVERDUE_MS }).catch(() => {})
     this.destroy()
@@ -167,7 +172,7 @@ export class ShareSession implements Source {
     return this.isOpen && this.#requests.length < IN_FLIGHT_MAX
   }
 
-  #some(test: (locks: PartitionLocks) => boolean): boolean {
+  #somePartition(test: (locks: PartitionLocks) => boolean): boolean {
     for (const locks of this.partitions.values()) if (test(locks)) return true
     return false
   }
@@ -188,7 +193,7 @@ export class ShareSession implements Source {
     return `share session of group ${this.#options.groupId} on broker ${this.#options.nodeId}`
   }
 
-  #identity() {
+  #nextSessionFields() {
     const shareSessionEpoch = this.#epoch
     this.#epoch = (shareSessionEpoch % EPOCH_MAX) + 1
     return { groupId: this.#options.groupId, memberId: this.#options.memberId, shareSessionEpoch }
@@ -199,23 +204,23 @@ export class ShareSession implements Source {
     partitions: Pick<ShareFetchRequest, 'topics' | 'forgottenTopicsData'>
   ): Promise<ShareFetchResponse> {
     const limits = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, maxRecords, batchSize: maxRecords }
-    const body = { ...this.#identity(), ...limits, shareAcquireMode: RECORD_LIMIT, ...partitions }
+    const body = { ...this.#nextSessionFields(), ...limits, shareAcquireMode: RECORD_LIMIT, ...partitions }
     return (this.#connection as Connection).send(shareFetchApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
   }
 
-  #begin(kind: 'renewals' | 'outcomes', grant: Grant | null): Request {
+  #beginRequest(kind: 'renewals' | 'outcomes', grant: Grant | null): Request {
     const acks = new Map<PartitionLocks, readonly Ack[]>()
     for (const locks of this.partitions.values()) {
-      const taken = locks.take(kind)
-      if (taken.length > 0) acks.set(locks, taken)
+      const partitionAcks = locks.take(kind)
+      if (partitionAcks.length > 0) acks.set(locks, partitionAcks)
     }
     const request = { acks, grant, sentMs: this.#options.cluster.clock.monotonicMs() }
     this.#requests.push(request)
     return request
   }
 
-  #topics(listed: readonly PartitionLocks[], { acks }: Request): ShareFetchRequest['topics'] {
-    const partitions = listed.map(locks => ({
+  #topics(requestPartitions: readonly PartitionLocks[], { acks }: Request): ShareFetchRequest['topics'] {
+    const partitions = requestPartitions.map(locks => ({
       partitionIndex: locks.partition,
       acknowledgementBatches: acknowledgementBatches(acks.get(locks) ?? [])
     }))
@@ -223,9 +228,9 @@ export class ShareSession implements Source {
   }
 
   #acknowledge(kind: 'renewals' | 'outcomes'): void {
-    const request = this.#begin(kind, null)
+    const request = this.#beginRequest(kind, null)
     const isRenewAck = kind === 'renewals' && request.acks.size > 0
-    const body = { ...this.#identity(), isRenewAck, topics: this.#topics([...request.acks.keys()], request) }
+    const body = { ...this.#nextSessionFields(), isRenewAck, topics: this.#topics([...request.acks.keys()], request) }
     const connection = this.#connection as Connection
     connection
       .send(shareAcknowledgeApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
@@ -239,7 +244,7 @@ export class ShareSession implements Source {
       .catch(error => this.#fail(error))
   }
 
-  #fetched(request: Request, grant: Grant, response: ShareFetchResponse): void {
+  #onFetchResponse(request: Request, grant: Grant, response: ShareFetchResponse): void {
     if (!this.isOpen) return
     check(this.#name, response)
     this.reserved -= grant.maxRecords
@@ -269,7 +274,7 @@ export class ShareSession implements Source {
     this.#requests = this.#requests.filter(other => other !== request)
     const failures: [PartitionLocks, BrokerError][] = []
     for (const [locks, acks] of request.acks) {
-      const result = results.find(({ partitionIndex }) => partitionIndex === locks.partition) ?? MISSING
+      const result = results.find(({ partitionIndex }) => partitionIndex === locks.partition) ?? MISSING_RESULT
       if (result.errorCode === 0) locks.confirm(acks, request.sentMs, durationMs)
       else {
         const error = this.#errorOf(locks, result)

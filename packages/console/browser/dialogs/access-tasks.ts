@@ -14,14 +14,14 @@ export const RESOURCE_TYPES = [
   ['CLUSTER', 'Cluster']
 ] as const
 
-const CONFIGS = ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS']
+const CONFIG_OPERATIONS = ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS']
 /** The operations that the broker checks on each resource type. */
 const OPERATIONS: Readonly<Record<string, readonly string[]>> = {
-  TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', ...CONFIGS],
-  GROUP: ['READ', 'DELETE', 'DESCRIBE', ...CONFIGS],
+  TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', ...CONFIG_OPERATIONS],
+  GROUP: ['READ', 'DELETE', 'DESCRIBE', ...CONFIG_OPERATIONS],
   TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE'],
-  SUBJECT: ['READ', 'WRITE', 'DELETE', 'DESCRIBE', ...CONFIGS],
-  CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', ...CONFIGS, 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE']
+  SUBJECT: ['READ', 'WRITE', 'DELETE', 'DESCRIBE', ...CONFIG_OPERATIONS],
+  CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', ...CONFIG_OPERATIONS, 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE']
 }
 
 const QUOTAS = [
@@ -84,14 +84,14 @@ export function deleteAcl(acl: Acl): Task {
 
 /** A null `user` adds a new user. */
 export function setPassword(user: string | null): Task {
-  const secret = { type: 'password', required: true, autocomplete: 'new-password' }
+  const passwordProps = { type: 'password', required: true, autocomplete: 'new-password' }
   return {
     title: user === null ? 'Add a SCRAM user' : `Change the password of ${user}`,
     action: user === null ? 'Add user' : 'Change password',
     form: html`
       ${user === null ? html`<${Input} label="Username" name="user" required isWide placeholder="alice" />` : null}
-      <${Input} label="Password" name="password" ...${secret} />
-      <${Input} label="Repeat the password" name="repeated" ...${secret} />
+      <${Input} label="Password" name="password" ...${passwordProps} />
+      <${Input} label="Repeat the password" name="repeated" ...${passwordProps} />
       ${isSecureContext ? null : html`<p class="notice row">This page does not use HTTPS: the password is sent unencrypted.</p>`}
     `,
     change: fields => ({ kind: 'set-password', user: user ?? fields.text('user'), isNew: user === null }),
@@ -142,8 +142,8 @@ export function setQuotas(quota: AccessQuota | null): Task {
 }
 
 function EntityPart({ name, label }: { readonly name: string; readonly label: string }): VNode {
-  const initial = name === 'user' ? 'named' : 'any'
-  const [match, setMatch] = useState(initial)
+  const initialMatch = name === 'user' ? 'named' : 'any'
+  const [match, setMatch] = useState(initialMatch)
   const options = [
     ['named', 'By name'],
     ['default', 'Default for each one'],

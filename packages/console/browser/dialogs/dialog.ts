@@ -16,7 +16,7 @@ type Step =
   | { readonly name: 'applied'; readonly preview: Preview; readonly message: string }
 
 /** The open task is kept outside the pages, because a change may remove the row or the page that started it. */
-const current = signal<Task | null>(null)
+const openTask = signal<Task | null>(null)
 
 interface TaskButtonProps {
   readonly label: string
@@ -27,12 +27,12 @@ interface TaskButtonProps {
 }
 
 export function TaskButton({ label, name, kind = 'quiet', task }: TaskButtonProps): VNode {
-  const open = (): void => void (current.value = task())
+  const open = (): void => void (openTask.value = task())
   return html`<button type="button" class=${kind} aria-label=${name} onClick=${open}>${label}</button>`
 }
 
 export function TaskDialog(): VNode | null {
-  return current.value === null ? null : html`<${Dialog} task=${current.value} />`
+  return openTask.value === null ? null : html`<${Dialog} task=${openTask.value} />`
 }
 
 function Dialog({ task }: { readonly task: Task }): VNode {
@@ -50,8 +50,8 @@ function Dialog({ task }: { readonly task: Task }): VNode {
   const isApplying = step.name === 'applying'
   // Closing now would hide the result.
   const onCancel = (event: Event): void => void (isApplying && event.preventDefault())
-  const onClose = (): void => void (current.value = null)
-  const cancel = html`<button type="button" disabled=${isApplying} onClick=${close}>Close</button>`
+  const onClose = (): void => void (openTask.value = null)
+  const closeButton = html`<button type="button" disabled=${isApplying} onClick=${close}>Close</button>`
   return html`<dialog ref=${dialog} class="task" aria-labelledby="task-title" onCancel=${onCancel} onClose=${onClose}>
     <h2 id="task-title">${task.title}</h2>
     <form id="task-form" ref=${form} hidden=${step.name === 'applied'} onSubmit=${onSubmit} onInput=${edit}>
@@ -66,10 +66,10 @@ function Dialog({ task }: { readonly task: Task }): VNode {
         : 'preview' in step
           ? html`<${PreviewPanel} task=${task} preview=${step.preview}
               isBusy=${isApplying} apply=${apply}>
-              ${cancel}
+              ${closeButton}
             <//>`
           : html`<div class="buttons">
-              ${cancel}
+              ${closeButton}
               <button type="submit" form="task-form" class="main" disabled=${step.name === 'previewing'}>
                 ${step.name === 'previewing' ? 'Validating…' : 'Preview'}
               </button>
@@ -85,7 +85,7 @@ function focus(element: HTMLElement | null): void {
 interface Steps {
   readonly step: Step
   readonly problem: ResponseError | null
-  /** Discards the preview, also one that is still loading. */
+  /** Discards the preview, even if it is still loading. */
   edit(): void
   preview(): Promise<void>
   apply(preview: Preview): Promise<void>
@@ -93,23 +93,23 @@ interface Steps {
 
 function useSteps(task: Task, fields: () => Fields): Steps {
   const [state, setState] = useState<Pick<Steps, 'step' | 'problem'>>({ step: { name: 'editing' }, problem: null })
-  const latest = useRef(0)
+  const latestStepId = useRef(0)
   const show = (step: Step, problem: ResponseError | null = null): number => {
     setState({ step, problem })
-    return ++latest.current
+    return ++latestStepId.current
   }
   return {
     ...state,
     edit: () => void show({ name: 'editing' }),
     async preview() {
-      const own = show({ name: 'previewing' })
+      const stepId = show({ name: 'previewing' })
       try {
         task.password?.(fields())
         const preview = await requestJson<Preview>('admin/preview', { body: { change: task.change(fields()) } })
-        if (own === latest.current) show({ name: 'previewed', preview })
+        if (stepId === latestStepId.current) show({ name: 'previewed', preview })
       } catch (error) {
         const problem = error instanceof FormProblem ? new ResponseError(400, error.message) : requestErrorOf(error)
-        if (own === latest.current) show({ name: 'editing' }, problem)
+        if (stepId === latestStepId.current) show({ name: 'editing' }, problem)
       }
     },
     async apply(preview) {

@@ -12,7 +12,7 @@ export interface Task {
   readonly form?: VNode
   /** May throw FormProblem. */
   readonly change: (fields: Fields) => AdminChange
-  /** Sent only to apply the change. May throw FormProblem. */
+  /** Returns the password, which is sent with the apply request but not the preview. May throw FormProblem. */
   readonly password?: (fields: Fields) => string
   /** The URL of the page to open after the change is applied. */
   readonly next?: (change: AdminChange) => string
@@ -29,7 +29,7 @@ export class Fields {
     this.#data = new FormData(form)
   }
 
-  /** Untrimmed; empty if there is no such control. */
+  /** Returns the untrimmed value, or '' if there is no such control. */
   raw(name: string): string {
     return this.all(name)[0] ?? ''
   }
@@ -47,21 +47,21 @@ export class Fields {
     return this.text(name) === '' ? null : Number(this.text(name))
   }
 
-  /** Separated by commas or spaces. */
+  /** Splits the value at commas and whitespace. */
   words(name: string): string[] {
     return this.text(name).match(/[^\s,]+/g) ?? []
   }
 
-  /** One `name=value` per line. */
+  /** Parses one `name=value` per line. */
   pairs(name: string): [name: string, value: string][] {
     const lines = this.text(name).match(/\S.*/g) ?? []
     const pairs = lines.map((line): [string, string] => {
-      const at = line.indexOf('=')
-      if (at <= 0) throw new FormProblem(`"${line}" does not have the form name=value.`)
-      return [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+      const equalsIndex = line.indexOf('=')
+      if (equalsIndex <= 0) throw new FormProblem(`"${line}" does not have the form name=value.`)
+      return [line.slice(0, equalsIndex).trim(), line.slice(equalsIndex + 1).trim()]
     })
-    const repeated = pairs.find(([key], at) => pairs.findIndex(([other]) => other === key) !== at)
-    if (repeated !== undefined) throw new FormProblem(`${repeated[0]} appears twice.`)
+    const duplicate = pairs.find(([key], index) => pairs.findIndex(([other]) => other === key) !== index)
+    if (duplicate !== undefined) throw new FormProblem(`${duplicate[0]} appears twice.`)
     return pairs
   }
 }
@@ -105,9 +105,9 @@ interface SelectProps extends FieldProps {
 
 export function Select(props: SelectProps): VNode {
   const { options, initial, onChange } = props
-  const changed = (event: Event): void => onChange?.((event.currentTarget as HTMLSelectElement).value)
+  const handleChange = (event: Event): void => onChange?.((event.currentTarget as HTMLSelectElement).value)
   return html`<${Field} ...${props}>
-    <select ...${attributesOf(props)} onChange=${changed}>
+    <select ...${attributesOf(props)} onChange=${handleChange}>
       ${options.map(([value, label]) => html`<option value=${value} selected=${value === initial}>${label}</option>`)}
     </select>
   <//>`

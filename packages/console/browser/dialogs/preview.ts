@@ -19,14 +19,14 @@ interface PreviewProps {
 
 export function PreviewPanel({ task, preview, isBusy, apply, children }: PreviewProps): VNode {
   const { differences, differenceCount, warnings, confirmation, volume } = preview
-  const [typed, setTyped] = useState('')
+  const [typedText, setTypedText] = useState('')
   const section = useRef<HTMLElement>(null)
   useLayoutEffect(() => section.current?.focus(), [])
-  const onInput = (event: Event): void => setTyped((event.currentTarget as HTMLInputElement).value)
+  const onInput = (event: Event): void => setTypedText((event.currentTarget as HTMLInputElement).value)
   // The second half of a double click on Preview lands on this button.
   const onApply = (event: MouseEvent): void => void (event.detail > 1 || apply(preview))
-  const isConfirmed = confirmation === undefined || typed === confirmation
-  const hidden = differenceCount - differences.length
+  const isConfirmed = confirmation === undefined || typedText === confirmation
+  const omittedCount = differenceCount - differences.length
   return html`<section ref=${section} class="preview" aria-label="Preview" tabindex="-1">
     <div class="scrolling">
       <table class="named">
@@ -36,7 +36,7 @@ export function PreviewPanel({ task, preview, isBusy, apply, children }: Preview
         <tbody>${differences.map(difference => html`<${Row} ...${difference} />`)}</tbody>
       </table>
     </div>
-    ${hidden > 0 ? html`<p class="soft">And ${formatInteger(hidden)} more.</p>` : null}
+    ${omittedCount > 0 ? html`<p class="soft">And ${formatInteger(omittedCount)} more.</p>` : null}
     ${volume === undefined ? null : html`<p class="soft">${volumeText(volume)}</p>`}
     ${warnings.map(warning => html`<p class="notice">${warning}</p>`)}
     <${EquivalentCommand} preview=${preview} />
@@ -45,7 +45,7 @@ export function PreviewPanel({ task, preview, isBusy, apply, children }: Preview
         ? null
         : html`<label class="field">
             <span>Type <b>${confirmation}</b> to confirm</span>
-            <input autocomplete="off" spellcheck=${false} value=${typed} onInput=${onInput} />
+            <input autocomplete="off" spellcheck=${false} value=${typedText} onInput=${onInput} />
           </label>`
     }
     <div class="buttons">
@@ -70,10 +70,10 @@ function Row({ name, before, after }: Difference): VNode {
   const cell = (value: string | null): VNode => {
     if (value === null) return html`<span class="soft">–</span>`
     const number = value.replace(/ \(default\)$/, '')
-    const meaning = /byte_rate$|throttled\.rate$/.test(name)
+    const unitText = /byte_rate$|throttled\.rate$/.test(name)
       ? `${decimalBytes(Number(number))}/s`
       : readableConfigValue(name, number)
-    return html`<span>${value}${meaning === null ? null : html` <small class="soft unit">${meaning}</small>`}</span>`
+    return html`<span>${value}${unitText === null ? null : html` <small class="soft unit">${unitText}</small>`}</span>`
   }
   return html`<tr><th scope="row">${name}</th><td>${cell(before)}</td><td class="strong">${cell(after)}</td></tr>`
 }

@@ -24,8 +24,8 @@ export function reassign(topic: string | null): Task {
     `,
     change(fields) {
       const ids = fields.words('brokers')
-      const invalid = ids.find(id => !/^\d+$/.test(id))
-      if (invalid !== undefined) throw new FormProblem(`"${invalid}" is not a broker id.`)
+      const invalidId = ids.find(id => !/^\d+$/.test(id))
+      if (invalidId !== undefined) throw new FormProblem(`"${invalidId}" is not a broker id.`)
       return {
         kind: 'reassign',
         topics: topic === null ? fields.words('topics') : [topic],
@@ -58,7 +58,7 @@ function setThrottle(throttle: number | null): Task {
   }
 }
 
-/** For one topic, the section appears only while it has a reassignment. Null: all topics. */
+/** Shows all topics if `topic` is null. For a single topic, renders nothing unless it is being reassigned. */
 export function Reassignments({ topic }: { readonly topic: string | null }): VNode | null {
   const query = topic === null ? '' : `?${new URLSearchParams({ topic })}`
   const { data, problem } = usePolled<ReassignmentList>(`admin/reassignments${query}`, POLL_MS)

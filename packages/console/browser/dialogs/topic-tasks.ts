@@ -11,14 +11,14 @@ type Setting = TopicPage['settings'][number]
 const CONFIG_EXAMPLE = 'retention.ms=86400000\ncleanup.policy=compact'
 
 export function createTopic(): Task {
-  const count = { type: 'number', min: 1, placeholder: 'broker default' }
+  const countProps = { type: 'number', min: 1, placeholder: 'broker default' }
   return {
     title: 'Create a topic',
     action: 'Create topic',
     form: html`
       <${Input} label="Name" name="topic" required isWide placeholder="orders" />
-      <${Input} label="Partitions" name="partitions" ...${count} />
-      <${Input} label="Replication factor" name="replicas" ...${count} />
+      <${Input} label="Partitions" name="partitions" ...${countProps} />
+      <${Input} label="Replication factor" name="replicas" ...${countProps} />
       <${Input} label="Configuration" name="configs" rows="3" isWide placeholder=${CONFIG_EXAMPLE}
         hint="One name=value per line." />
     `,
@@ -35,8 +35,8 @@ export function createTopic(): Task {
 
 /** Sends only the lines that the user has changed, so that concurrent changes of other settings survive. */
 export function editOverrides({ name: topic, settings }: TopicPage): Task {
-  const before = new Map(settings.filter(({ isOwn }) => isOwn).map(({ name, value }) => [name, value ?? '']))
-  const text = Array.from(before, ([name, value]) => `${name}=${value}`).join('\n')
+  const oldOverrides = new Map(settings.filter(({ isOwn }) => isOwn).map(({ name, value }) => [name, value ?? '']))
+  const text = Array.from(oldOverrides, ([name, value]) => `${name}=${value}`).join('\n')
   return {
     title: `Configure ${topic}`,
     action: 'Apply',
@@ -45,11 +45,11 @@ export function editOverrides({ name: topic, settings }: TopicPage): Task {
       hint="One name=value per line. Remove a line to restore the default."
     />`,
     change(fields) {
-      const after = new Map(fields.pairs('configs'))
-      const names = [...new Set([...after.keys(), ...before.keys()])].filter(
-        name => before.get(name) !== after.get(name)
+      const newOverrides = new Map(fields.pairs('configs'))
+      const names = [...new Set([...newOverrides.keys(), ...oldOverrides.keys()])].filter(
+        name => oldOverrides.get(name) !== newOverrides.get(name)
       )
-      return { kind: 'alter-topic-configs', topic, configs: names.map(name => [name, after.get(name) ?? null]) }
+      return { kind: 'alter-topic-configs', topic, configs: names.map(name => [name, newOverrides.get(name) ?? null]) }
     }
   }
 }

@@ -8,7 +8,7 @@ import { counted } from '../format.ts'
 import { html } from '../html.ts'
 
 /** A transaction that commits consumer offsets writes to this topic. */
-const OFFSETS = '__consumer_offsets'
+const OFFSETS_TOPIC = '__consumer_offsets'
 
 interface AbortProps {
   readonly target: AbortTarget
@@ -43,11 +43,11 @@ export function Abort({ target, places }: AbortProps): VNode {
 }
 
 function Consequences({ target, places }: AbortProps): VNode {
-  const written = places.filter(({ topic }) => topic !== OFFSETS)
-  const names = written.map(({ topic, partition }) => `${topic}-${partition}`)
-  const waiting = written.reduce((sum, place) => sum + (place.waiting ?? 0), 0)
-  const isUnknown = written.some(place => place.waiting === null)
-  const blocked = isUnknown ? 'an unknown number of records' : `up to ${counted(waiting, 'record')}`
+  const dataPartitions = places.filter(({ topic }) => topic !== OFFSETS_TOPIC)
+  const names = dataPartitions.map(({ topic, partition }) => `${topic}-${partition}`)
+  const blockedCount = dataPartitions.reduce((sum, entry) => sum + (entry.waiting ?? 0), 0)
+  const isUnknown = dataPartitions.some(entry => entry.waiting === null)
+  const blockedText = isUnknown ? 'an unknown number of records' : `up to ${counted(blockedCount, 'record')}`
   return html`<ul>
     ${
       names.length === 0
@@ -55,11 +55,11 @@ function Consequences({ target, places }: AbortProps): VNode {
         : html`<li>Its records in <b>${names.join(', ')}</b> will never be delivered to read_committed consumers.</li>`
     }
     ${
-      written.length === places.length
+      dataPartitions.length === places.length
         ? null
         : html`<li>Its pending offset commits are discarded, so its input is processed again.</li>`
     }
-    ${waiting === 0 && !isUnknown ? null : html`<li>Consumers are unblocked: the last stable offset can advance by ${blocked}.</li>`}
+    ${blockedCount === 0 && !isUnknown ? null : html`<li>Consumers are unblocked: the last stable offset can advance by ${blockedText}.</li>`}
     ${
       target.kind === 'known'
         ? html`<li>Its producer is fenced. If the producer is still running, it gets an error and must be restarted.</li>`

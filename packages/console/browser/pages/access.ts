@@ -1,4 +1,4 @@
-// ACLs, SCRAM users and quotas, and a test of a request that names the deciding ACL.
+// The Access page: ACLs, SCRAM users, quotas, and an authorization test that shows which ACL decides a request.
 import type { Acl } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
@@ -20,14 +20,14 @@ import { decimalBytes, formatInteger } from '../format.ts'
 import { type Children, html } from '../html.ts'
 import { route, updateQuery } from '../route.ts'
 
-const LIVE_MS = 5_000
+const POLL_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
 /** The query parameters of an ACL test. */
 const TEST_PARAMETERS = ['who', 'do', 'on', 'name', 'from'] as const
 
 /** Decimal units, as in the CLI. */
-const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
+const QUOTA_FORMATTERS: Readonly<Record<string, (limit: number) => string>> = {
   producer_byte_rate: limit => `produce ${decimalBytes(limit)}/s`,
   consumer_byte_rate: limit => `fetch ${decimalBytes(limit)}/s`,
   request_percentage: limit => `request time ${limit} %`,
@@ -36,24 +36,24 @@ const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
 
 export function AccessPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<Page>(`access?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`access?find=${encodeURIComponent(find)}`, POLL_MS)
   if (problem !== null) return html`<h1>Access</h1><${ErrorNotice} problem=${problem} />`
   return html`
     <div class="head">
       <h1>Access</h1>
       <${Filter} label="Find a principal or resource" find=${find} />
     </div>
-    ${data === null ? html`<${Pending} problem=${null} />` : html`<${Parts} page=${data} />`}
+    ${data === null ? html`<${Pending} problem=${null} />` : html`<${Sections} page=${data} />`}
   `
 }
 
-function Parts({ page }: { readonly page: Page }): VNode {
+function Sections({ page }: { readonly page: Page }): VNode {
   const { isOn, rules, users, quotas } = page
   return html`
     ${isOn ? html`<${AccessTest} page=${page} />` : html`<${NoAuthorizerNotice} />`}
     <${Section} title="ACLs" button=${isOn ? html`<${TaskButton} label="Add ACLs" task=${createAcls} />` : null}>
       ${isOn ? html`<${Defaults} page=${page} />` : null}
-      <${Rules} rules=${rules} />
+      <${AclTable} rules=${rules} />
     <//>
     <${Section} title="SCRAM users" button=${html`<${TaskButton} label="Add user" task=${() => setPassword(null)} />`}>
       <${Users} users=${users} />
@@ -95,7 +95,7 @@ function NoAuthorizerNotice(): VNode {
   </ul>`
 }
 
-/** Keeps the test in the page's address, so that its result can be linked. */
+/** Keeps the test in the page's URL, so that its result can be linked. */
 function AccessTest({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
   const { query } = route.value
   const [draft, setDraft] = useState<Readonly<Record<string, string>>>(() => ({
@@ -137,7 +137,7 @@ function AccessTestResult({
   readonly parameters: URLSearchParams
   readonly bootstrap: string
 }): VNode {
-  const { data, problem } = usePolled<Verdict>(`verdict?${parameters}`, LIVE_MS)
+  const { data, problem } = usePolled<Verdict>(`verdict?${parameters}`, POLL_MS)
   if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
   const command = aclTestCommand(parameters, bootstrap)
   return html`
@@ -156,10 +156,10 @@ function AccessTestResult({
 }
 
 function Defaults({ page: { superUsers, allowsUnruled } }: { readonly page: Page }): VNode {
-  const rest = allowsUnruled
+  const note = allowsUnruled
     ? 'Resources without any ACL are open to every principal.'
     : 'Operations that no ACL allows are denied.'
-  return html`<p class="soft">${rest}${superUsers.length === 0 ? null : ` Super users: ${superUsers.join(', ')}.`}</p>`
+  return html`<p class="soft">${note}${superUsers.length === 0 ? null : ` Super users: ${superUsers.join(', ')}.`}</p>`
 }
 
 interface ListProps<Row> {
@@ -188,11 +188,11 @@ function list<Row>({ part, noun, columns, row }: ListProps<Row>): VNode {
   `
 }
 
-function Rules({ rules }: Pick<Page, 'rules'>): VNode {
-  const row = (rule: Acl): VNode => {
-    const { resourceType, resourceName, patternType, principal, operation, host, permission } = rule
+function AclTable({ rules }: Pick<Page, 'rules'>): VNode {
+  const row = (acl: Acl): VNode => {
+    const { resourceType, resourceName, patternType, principal, operation, host, permission } = acl
     const type = RESOURCE_TYPES.find(([name]) => name === resourceType)?.[1] ?? resourceType
-    return html`<tr key=${JSON.stringify(rule)}>
+    return html`<tr key=${JSON.stringify(acl)}>
       <th scope="row">
         <span class="soft">${type}</span> ${resourceType === 'CLUSTER' ? null : resourceName}
         ${patternType === 'PREFIXED' ? html` <span class="tag calm">prefix</span>` : null}
@@ -202,7 +202,7 @@ function Rules({ rules }: Pick<Page, 'rules'>): VNode {
         <span class=${`tag ${permission === 'ALLOW' ? 'good' : 'bad'}`}>${permission}</span> ${operation}
         ${host === '*' ? null : html` <span class="soft">from ${host}</span>`}
       </td>
-      <td class="controls"><${TaskButton} label="Delete" kind="link danger" task=${() => deleteAcl(rule)} /></td>
+      <td class="controls"><${TaskButton} label="Delete" kind="link danger" task=${() => deleteAcl(acl)} /></td>
     </tr>`
   }
   return list({ part: rules, noun: 'ACLs', columns: ['Resource', 'Principal', 'Operation'], row })
@@ -224,7 +224,7 @@ function Quotas({ quotas }: Pick<Page, 'quotas'>): VNode {
   if (quotas.problem !== undefined) return html`<p class="empty">${quotas.problem}</p>`
   const row = (quota: AccessQuota): VNode => {
     const texts = Object.entries(quota.limits).map(
-      ([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${formatInteger(limit)}`
+      ([key, limit]) => QUOTA_FORMATTERS[key]?.(limit) ?? `${key} ${formatInteger(limit)}`
     )
     return html`<tr key=${JSON.stringify(quota.entity)}>
       <th scope="row">${quota.holder}</th>

@@ -8,10 +8,10 @@ import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts
 import { html } from '../html.ts'
 import { RemoteStorage } from './remote-storage.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 
 export function ClusterPage(): VNode {
-  const { data, problem } = usePolled<Page>('cluster', LIVE_MS)
+  const { data, problem } = usePolled<Page>('cluster', POLL_MS)
   if (data === null) return html`<h1>Cluster</h1><${Pending} problem=${problem} />`
   const { clusterId, counts, version, revision, upMs, status } = data
   return html`
@@ -78,27 +78,27 @@ function Brokers({ page: { brokers, brokerId, controllerId, reports } }: { reado
 function Partitions({ page }: { readonly page: Page }): VNode {
   const { counts, offline, replicas, brokers, missingBrokers } = page
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
-  const problem = (name: string, count: number, isExact = !isPartial): VNode => {
+  const countFact = (name: string, count: number, isExact = !isPartial): VNode => {
     const value = isExact ? formatInteger(count) : count === 0 ? 'unknown' : `≥ ${formatInteger(count)}`
     return html`<${Fact} name=${name} value=${value} isBad=${count > 0} />`
   }
   return html`<dl class="facts">
     <${Fact} name="Total" value=${formatInteger(counts.partitions)} />
-    ${problem('Offline', offline, true)}
-    ${problem('Under-replicated', replicas.underReplicated)}
-    ${problem('Under min ISR', replicas.underMinIsr)}
+    ${countFact('Offline', offline, true)}
+    ${countFact('Under-replicated', replicas.underReplicated)}
+    ${countFact('Under min ISR', replicas.underMinIsr)}
   </dl>`
 }
 
 function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
   const { voters, votersReachable, appliedIndex, entries, sizeBytes, state, lagMs } = quorum
   const hasQuorum = votersReachable * 2 > voters
-  const applied = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
+  const lagSuffix = lagMs > 0 ? `, lag ${duration(lagMs)}` : ', no lag'
   return html`
     <dl class="facts">
       <${Fact} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
       <${Fact} name="This broker" value=${`${state} in term ${formatInteger(term)}`} />
-      <${Fact} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${applied}`} />
+      <${Fact} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${lagSuffix}`} />
       <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${formatInteger(entries)} entries`} />
     </dl>
     ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}

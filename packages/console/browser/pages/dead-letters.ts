@@ -12,7 +12,7 @@ import { queryOf, RecordFilter } from './record-filter.ts'
 import { STARTS } from './redrive.ts'
 
 const FILTERS = ['group', 'source', 'until', 'unverified']
-const UNFINISHED = 'Preview again to continue. For a very large source topic, use streambus redrive.'
+const UNFINISHED_HINT = 'Preview again to continue. For a very large source topic, use streambus redrive.'
 
 const OUTCOMES: Record<LetterCount['outcome'], string> = {
   sent: 'sent',
@@ -33,9 +33,9 @@ interface Run {
 
 export function DeadLetters({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
   const { query } = route.value
-  const [last, setRun] = useState<Run | null>(null)
+  const [lastRun, setRun] = useState<Run | null>(null)
   // A preview is valid only for its selection.
-  const run = last?.selection === selectionOf(topic) ? last : null
+  const run = lastRun?.selection === selectionOf(topic) ? lastRun : null
   const abort = useRef(new AbortController())
   useEffect(() => {
     setRun(null)
@@ -45,7 +45,7 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
     abort.current.abort()
     abort.current = new AbortController()
     const { signal } = abort.current
-    void follow(selectionOf(topic), ends, signal, next => void (signal.aborted || setRun(next)))
+    void runRedrive(selectionOf(topic), ends, signal, next => void (signal.aborted || setRun(next)))
   }
   const stop = (): void => {
     abort.current.abort()
@@ -103,8 +103,8 @@ function Until({ until }: { readonly until: string | null }): VNode {
   return html`<input type="number" min="0" aria-label=${label} placeholder=${label} value=${value} onChange=${onChange} />`
 }
 
-/** Without `ends` it is a dry run. */
-async function follow(
+/** Requests a redrive and reports its progress. If `ends` is null, the redrive is a dry run. */
+async function runRedrive(
   selection: string,
   ends: DeadLetterReport['ends'] | null,
   signal: AbortSignal,
@@ -134,15 +134,15 @@ interface ResultProps {
 
 function Result({ topic, run: { isDryRun, isRunning, report, problem }, send, stop }: ResultProps): VNode {
   const { letters = [], done = 0, total = 0, ends = [], isAll = false } = report ?? {}
-  const sent = letters.reduce((sum, { outcome, count }) => sum + (outcome === 'sent' ? count : 0), 0)
-  const jobs = counted(sent, 'job')
+  const sentCount = letters.reduce((sum, { outcome, count }) => sum + (outcome === 'sent' ? count : 0), 0)
+  const jobs = counted(sentCount, 'job')
   const summary = isDryRun ? `${jobs} would be sent.` : `${jobs} sent.`
-  const stopped = isDryRun ? 'The preview is incomplete.' : `At least ${jobs} sent. The redrive is unfinished.`
+  const stoppedText = isDryRun ? 'The preview is incomplete.' : `At least ${jobs} sent. The redrive is unfinished.`
   return html`
     <div class="panel plan" role="status">
-      <p>${isAll || isRunning ? summary : `${stopped} ${UNFINISHED}`}</p>
+      <p>${isAll || isRunning ? summary : `${stoppedText} ${UNFINISHED_HINT}`}</p>
       ${isRunning ? html`<progress value=${done / Math.max(1, total)} /> <button type="button" onClick=${stop}>Stop</button>` : null}
-      ${isDryRun && isAll && sent > 0 ? html`<button type="button" class="main" onClick=${() => send(ends)}>Send ${jobs}</button>` : null}
+      ${isDryRun && isAll && sentCount > 0 ? html`<button type="button" class="main" onClick=${() => send(ends)}>Send ${jobs}</button>` : null}
     </div>
     ${letters.length === 0 ? null : html`<${Counts} topic=${topic} letters=${letters} isDryRun=${isDryRun} />`}
     <${ErrorNotice} problem=${problem} />

@@ -15,11 +15,11 @@ import { Sparkline, spanOf } from '../sparkline.ts'
 import { LagStatusTag, timeLagText } from './groups.ts'
 import { ResetOffsets } from './reset-offsets.ts'
 
-const LIVE_MS = 2_000
+const PAGE_POLL_MS = 2_000
 const EVENTS_SHOWN = 50
 
 export function GroupPage({ id }: { readonly id: string }): VNode {
-  const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`group?id=${encodeURIComponent(id)}`, PAGE_POLL_MS)
   if (problem !== null) return html`<${NoGroup} id=${id} message=${problem.message} />`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   return html`
@@ -42,9 +42,9 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
   `
 }
 
-/** A share group has the same namespace, but a page of its own. */
+/** Shown when a group cannot be loaded. Links to the queue page if the id belongs to a share group. */
 function NoGroup({ id, message }: { readonly id: string; readonly message: string }): VNode {
-  const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS).data !== null
+  const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, PAGE_POLL_MS).data !== null
   if (!isQueue) return html`<h1>${id}</h1><p>${message} <a href="#/groups">All groups</a></p>`
   return html`<h1>${id}</h1><p>This is a share group. <a href=${pageUrl('queues', id)}>Show its queue</a></p>`
 }
@@ -53,7 +53,7 @@ function Summary({ group }: { readonly group: Page }): VNode {
   const { reason, day, lag, state, members, protocol } = group
   const span = spanOf([day])
   const record = reason?.record ?? null
-  const next = record && recordUrl(record.topic, record.partition, record.offset)
+  const nextRecordUrl = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<div class="summary">
     <div>
       <p class="value">${timeLagText(group)}</p>
@@ -67,7 +67,7 @@ function Summary({ group }: { readonly group: Page }): VNode {
       <p>${reason?.text ?? 'The group has no lag.'}</p>
       ${reason === null || reason.next === '' ? null : html`<p class="next">${reason.next}</p>`}
       ${reason?.kind === 'waiting' ? html`<p><a href="#/transactions">Show transactions</a></p>` : null}
-      ${next === null ? null : html`<p><a href=${next}>Show the next record</a></p>`}
+      ${nextRecordUrl === null ? null : html`<p><a href=${nextRecordUrl}>Show the next record</a></p>`}
       <p class="soft">${state}, ${counted(members, 'member')}${protocol === '' ? '' : `, assignor ${protocol}`}</p>
     </div>
   </div>`
@@ -137,8 +137,8 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
 }
 
 function Timeline({ events }: { readonly events: Page['events'] }): VNode {
-  const newest = events[0]
-  if (newest === undefined) return html`<p class="empty">No events are recorded.</p>`
+  const newestEvent = events[0]
+  if (newestEvent === undefined) return html`<p class="empty">No events are recorded.</p>`
   return html`<ol class="timeline">
     ${events.slice(0, EVENTS_SHOWN).map(event => {
       return html`<li key=${event.id}><time>${formatTime(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
@@ -161,11 +161,11 @@ function textOf(event: GroupEvent): VNode {
   return html`<b>${event.clientId}</b> ${MEMBER_TEXTS[event.kind]}`
 }
 
-const POLL_MS = 30_000
+const GRAPH_POLL_MS = 30_000
 
 export function LagGraphs({ id }: { readonly id: string }): VNode {
   const [hours, setHours] = useState(1)
-  const { data, problem } = usePolled<Data>(`group-graphs?id=${encodeURIComponent(id)}&hours=${hours}`, POLL_MS)
+  const { data, problem } = usePolled<Data>(`group-graphs?id=${encodeURIComponent(id)}&hours=${hours}`, GRAPH_POLL_MS)
   return html`<section aria-label="Lag history">
     <div class="head">
       <h2>Lag history</h2>

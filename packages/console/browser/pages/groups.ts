@@ -10,11 +10,11 @@ import { html } from '../html.ts'
 import { pageUrl, route } from '../route.ts'
 import { type Span, Sparkline, spanOf } from '../sparkline.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 
 export function GroupsPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<GroupList>(`groups?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<GroupList>(`groups?find=${encodeURIComponent(find)}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Consumer groups</h1>
@@ -65,13 +65,13 @@ export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode
 
 function Row({ group, span }: { readonly group: GroupRow; readonly span: Span }): VNode {
   const { id, lag, members, day } = group
-  const known = day.values.filter(value => value !== null)
-  const highest = known.length === 0 ? null : Math.max(...known) * 1000
+  const lagSamples = day.values.filter(value => value !== null)
+  const peakLagMs = lagSamples.length === 0 ? null : Math.max(...lagSamples) * 1000
   return html`<tr>
     <th scope="row"><a href=${pageUrl('groups', id)}>${id}</a></th>
     <td class="number strong">${timeLagText(group)}</td>
     <td class="wide">
-      <${Sparkline} points=${day} span=${span} title=${`Peak lag: ${orUnknown(highest, duration)}`} />
+      <${Sparkline} points=${day} span=${span} title=${`Peak lag: ${orUnknown(peakLagMs, duration)}`} />
     </td>
     <td class="number wide">${orUnknown(lag)}</td>
     <td class="number wide">${formatInteger(members)}</td>
@@ -79,7 +79,7 @@ function Row({ group, span }: { readonly group: GroupRow; readonly span: Span })
   </tr>`
 }
 
-/** Long lists have a reason only for their first groups. */
+/** In a long list, only the first groups have a diagnosed `reason` for their lag. */
 export function LagStatusTag({ reason, lag }: Pick<GroupRow, 'reason' | 'lag'>): VNode {
   if (reason === null && lag === 0) return html`<span class="tag good">up to date</span>`
   if (reason === null) return html`<span class="tag calm">${lag === null ? 'lag unknown' : 'lagging'}</span>`

@@ -15,15 +15,15 @@ import { type Children, html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
 import { GroupTable, timeLagText } from './groups.ts'
 
-const LIVE_MS = 2_000
-const GRAPHS_MS = 10_000
+const PAGE_POLL_MS = 2_000
+const GRAPH_POLL_MS = 10_000
 /** Grid intervals are powers of two, because sizes are shown in binary units. */
 const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export function HomePage(): VNode {
-  const { data: home, problem } = usePolled<Home>('home', LIVE_MS)
+  const { data: home, problem } = usePolled<Home>('home', PAGE_POLL_MS)
   const [hours, setHours] = useState(1)
-  const { data: graphs } = usePolled<Graphs>(`graphs?hours=${hours}`, GRAPHS_MS)
+  const { data: graphs } = usePolled<Graphs>(`graphs?hours=${hours}`, GRAPH_POLL_MS)
   const rates = useRates(home)
   if (home === null) return html`<${Pending} problem=${problem} />`
   const isPartial = home.missingBrokers.length > 0
@@ -70,7 +70,7 @@ function Findings({ home }: { readonly home: Home }): VNode {
     <h1 class=${isBad ? 'bad' : 'warn'}>${title}</h1>
     ${isUnavailable ? html`<p class="soft">Showing its last response.</p>` : null}
     <ul class="findings">
-      ${findings.map(finding => html`<${Item} key=${finding.title} finding=${finding} />`)}
+      ${findings.map(finding => html`<${FindingItem} key=${finding.title} finding=${finding} />`)}
     </ul>
   </section>`
 }
@@ -83,24 +83,24 @@ function NoFindings({ home: { counts, groups } }: { readonly home: Home }): VNod
       <p>There are no topics yet. Create one on the <a href="#/topics">Topics</a> page.</p>
     </section>`
   }
-  const furthest = groups.find(({ lagSeconds }) => lagSeconds !== null)
-  if (counts.behind === 0 || furthest === undefined) {
+  const slowestGroup = groups.find(({ lagSeconds }) => lagSeconds !== null)
+  if (counts.behind === 0 || slowestGroup === undefined) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
       <p>All health checks pass, and no group is lagging.</p>
     </section>`
   }
-  const { id, reason } = furthest
+  const { id, reason } = slowestGroup
   return html`<section class="well" aria-live="polite">
     <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${formatInteger(counts.behind)} groups are lagging`}</h1>
     <p>
       All health checks pass. <a href=${pageUrl('groups', id)}>${id}</a> has the highest lag,${' '}
-      ${timeLagText(furthest)}${reason === null ? '' : `: ${reason.label}`}.
+      ${timeLagText(slowestGroup)}${reason === null ? '' : `: ${reason.label}`}.
     </p>
   </section>`
 }
 
-function Item({ finding: { severity, title, text, next, page, record } }: { readonly finding: Finding }): VNode {
+function FindingItem({ finding: { severity, title, text, next, page, record } }: { readonly finding: Finding }): VNode {
   const link = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<li class=${severity}>
     <h3>${page === null ? title : html`<a href=${page}>${title}</a>`}</h3>
@@ -116,23 +116,23 @@ interface TilesProps {
 }
 
 function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
-  const none: Points = { times: [], values: [] }
-  const series = (name: SeriesName): Points => graphs?.[name] ?? none
-  const last = (name: SeriesName): number | null => series(name).values.findLast(value => value !== null) ?? null
+  const noPoints: Points = { times: [], values: [] }
+  const series = (name: SeriesName): Points => graphs?.[name] ?? noPoints
+  const lastValue = (name: SeriesName): number | null => series(name).values.findLast(value => value !== null) ?? null
   const seconds = (value: number): string => duration(value * 1000)
   const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
   const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
-  const used = home.disks.reduce((sum, each) => sum + each.used, 0)
-  const full = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
-  const free =
-    disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${full}; `
+  const usage = home.disks.reduce((sum, each) => sum + each.used, 0)
+  const fullInText = home.fullInMs === null ? '' : `, full in about ${duration(home.fullInMs)}`
+  const freeText =
+    disk === undefined ? '' : `${bytes(disk.free)} free${home.disks.length > 1 ? ' on the fullest' : ''}${fullInText}; `
   const atLeast = home.missingBrokers.length > 0 ? '≥ ' : ''
-  const unmeasured = home.hasMetrics ? '…' : 'unknown'
-  const produce = last('produceP99')
+  const placeholder = home.hasMetrics ? '…' : 'unknown'
+  const produceP99 = lastValue('produceP99')
   return [
     html`<${Tile}
-      title="Records" value=${rates === null ? unmeasured : atLeast + rate(rates.recordsIn)}
+      title="Records" value=${rates === null ? placeholder : atLeast + rate(rates.recordsIn)}
       text=${rates === null ? '' : `produced, ${bytes(rates.bytesIn)}/s; ${rate(rates.recordsOut)} consumed`}
       lines=${[
         { label: 'produced', color: '--in', points: series('recordsIn') },
@@ -141,8 +141,8 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       format=${rate}
     />`,
     html`<${Tile}
-      title="Latency" value=${produce === null ? '–' : seconds(produce)}
-      text=${produce === null ? 'no recent produce requests' : 'produce p99'}
+      title="Latency" value=${produceP99 === null ? '–' : seconds(produceP99)}
+      text=${produceP99 === null ? 'no recent produce requests' : 'produce p99'}
       lines=${[
         { label: 'produce p99', color: '--in', points: series('produceP99') },
         { label: 'fetch p99', color: '--out', points: series('fetchP99') }
@@ -150,7 +150,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
       format=${seconds}
     />`,
     html`<${Tile}
-      title="Disk" value=${atLeast + bytes(used)} text=${[free, html`<a href="#/topics?sort=size">by topic</a>`]}
+      title="Disk" value=${atLeast + bytes(usage)} text=${[freeText, html`<a href="#/topics?sort=size">by topic</a>`]}
       lines=${[{ label: 'used', color: '--in', points: series('diskUsed') }]}
       format=${bytes} steps=${BYTE_STEPS}
     />`
@@ -178,19 +178,19 @@ function Tile({ title, value, text, lines, format, steps }: TileProps): VNode {
 
 /** Rates per second, computed from the last two responses. */
 function useRates(home: Home | null): Totals | null {
-  const last = useRef<Home | null>(null)
+  const lastResponse = useRef<Home | null>(null)
   const rates = useRef<Totals | null>(null)
-  const before = last.current
+  const before = lastResponse.current
   if (home !== null && home !== before) {
-    last.current = home
+    lastResponse.current = home
     // Totals over different sets of brokers cannot be compared.
     const isComparable = home.hasMetrics && before?.missingBrokers.join() === home.missingBrokers.join()
-    rates.current = before !== null && isComparable ? between(before, home) : null
+    rates.current = before !== null && isComparable ? ratesBetween(before, home) : null
   }
   return rates.current
 }
 
-function between(before: Home, now: Home): Totals {
+function ratesBetween(before: Home, now: Home): Totals {
   const seconds = Math.max(0.001, (now.nowMs - before.nowMs) / 1000)
   // A restart resets the counters.
   const rate = (name: keyof Totals): number => Math.max(0, now.totals[name] - before.totals[name]) / seconds

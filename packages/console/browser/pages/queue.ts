@@ -9,10 +9,10 @@ import { html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
-const LIVE_MS = 2_000
+const POLL_MS = 2_000
 
 export function QueuePage({ id }: { readonly id: string }): VNode {
-  const { data, problem } = usePolled<Page>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`queue?id=${encodeURIComponent(id)}`, POLL_MS)
   if (problem !== null) return html`<h1>${id}</h1><p>${problem.message} <a href="#/queues">All queues</a></p>`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   const { status } = data
@@ -89,14 +89,14 @@ function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
     <tbody>
       ${partitions.map(each => {
         const { topic, partition, startOffset: start, backlog } = each
-        const first =
+        const startOffsetCell =
           start === null || backlog === 0
             ? orUnknown(start)
             : html`<a href=${recordUrl(topic, partition, start)}>${formatInteger(start)}</a>`
         return html`<tr key=${`${topic} ${partition}`}>
           <th scope="row"><a href=${pageUrl('topics', topic)}>${topic}</a> <span class="soft">${partition}</span></th>
           <${JobCells} ...${each} />
-          <td class="number wide">${first}</td>
+          <td class="number wide">${startOffsetCell}</td>
         </tr>`
       })}
     </tbody>
@@ -133,7 +133,7 @@ function noteOf({ name, value, isOwn }: NonNullable<Page['settings']>[number]): 
 function Settings({ id, settings }: Page): VNode {
   if (settings === null)
     return html`<p class="empty">The ACLs do not allow you to describe the settings of this group.</p>`
-  const change = `streambus ${subcommand('config set', ['group', id, 'NAME=VALUE'])}`
+  const command = `streambus ${subcommand('config set', ['group', id, 'NAME=VALUE'])}`
   return html`<table class="settings">
       <thead>
         <tr>
@@ -155,5 +155,5 @@ function Settings({ id, settings }: Page): VNode {
           )}
       </tbody>
     </table>
-    <${Command} label="Change a setting:" text=${change} />`
+    <${Command} label="Change a setting:" text=${command} />`
 }

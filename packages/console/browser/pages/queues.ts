@@ -8,11 +8,11 @@ import { html } from '../html.ts'
 import { pageUrl, route } from '../route.ts'
 import { timeLagText } from './groups.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 
 export function QueuesPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<QueueList>(`queues?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<QueueList>(`queues?find=${encodeURIComponent(find)}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Queues</h1>

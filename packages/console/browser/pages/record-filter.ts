@@ -4,9 +4,9 @@ import { html } from '../html.ts'
 import { route, updateQuery } from '../route.ts'
 
 const SEARCH_FIELDS = ['anywhere', 'key', 'value', 'headers']
-const NAMES = ['partition', 'from', 'find', 'in', 'show']
+const FILTER_PARAMETERS = ['partition', 'from', 'find', 'in', 'show']
 
-const KINDS = [
+const ISOLATION_OPTIONS = [
   ['', 'All records'],
   ['committed', 'Committed only'],
   ['markers', 'With markers']
@@ -21,9 +21,9 @@ export interface RecordFilterProps {
 }
 
 /** The request parameters for a page with this URL query. */
-export function queryOf(topic: string, address: URLSearchParams): URLSearchParams {
+export function queryOf(topic: string, pageQuery: URLSearchParams): URLSearchParams {
   const query = new URLSearchParams({ topic })
-  for (const name of NAMES) if (address.has(name)) query.set(name, address.get(name) ?? '')
+  for (const name of FILTER_PARAMETERS) if (pageQuery.has(name)) query.set(name, pageQuery.get(name) ?? '')
   return query
 }
 
@@ -31,12 +31,12 @@ export function queryOf(topic: string, address: URLSearchParams): URLSearchParam
 export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFilterProps): VNode {
   const { query } = route.value
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
-  const set = (name: string) => (event: Event) =>
+  const setter = (name: string) => (event: Event) =>
     updateQuery({ [name]: (event.currentTarget as HTMLInputElement).value })
   const onStart = (event: Event): void => {
-    const selected = (event.currentTarget as HTMLSelectElement).value
+    const startKind = (event.currentTarget as HTMLSelectElement).value
     const values: Record<string, string> = { time: `time:${Date.now() - 3_600_000}`, offset: 'offset:0' }
-    updateQuery({ from: values[selected] ?? selected })
+    updateQuery({ from: values[startKind] ?? startKind })
   }
   const onTime = (event: Event): void => {
     const ms = new Date((event.currentTarget as HTMLInputElement).value).getTime()
@@ -58,21 +58,21 @@ export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFil
         ? html`<input type="number" min="0" aria-label="Offset" value=${value} onChange=${onOffset} />`
         : null
     }
-    <select aria-label="Partition" value=${query.get('partition') ?? ''} onChange=${set('partition')}>
+    <select aria-label="Partition" value=${query.get('partition') ?? ''} onChange=${setter('partition')}>
       <option value="">All partitions</option>
       ${Array.from({ length: partitions }, (_, index) => html`<option value=${index}>Partition ${index}</option>`)}
     </select>
     <input
       type="search" class="find" aria-label="Find a text" placeholder="Find a text, then Enter"
-      value=${query.get('find') ?? ''} onChange=${set('find')}
+      value=${query.get('find') ?? ''} onChange=${setter('find')}
     />
-    <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${set('in')}>
+    <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${setter('in')}>
       ${SEARCH_FIELDS.map(searchField => html`<option value=${searchField}>${searchField === 'anywhere' ? searchField : `in the ${searchField}`}</option>`)}
     </select>
     ${
       hasKinds
-        ? html`<select aria-label="Records of transactions" value=${query.get('show') ?? ''} onChange=${set('show')}>
-            ${KINDS.map(([each, label]) => html`<option value=${each}>${label}</option>`)}
+        ? html`<select aria-label="Records of transactions" value=${query.get('show') ?? ''} onChange=${setter('show')}>
+            ${ISOLATION_OPTIONS.map(([each, label]) => html`<option value=${each}>${label}</option>`)}
           </select>`
         : null
     }

@@ -29,31 +29,31 @@ interface RecordProps {
   readonly record: RecordJson
 }
 
-export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
-  const { record, problem } = useFullRecord(topic, listed)
+export function RecordDetails({ topic, record: listRecord }: RecordProps): VNode {
+  const { record, problem } = useFullRecord(topic, listRecord)
   const { partition, offset, timeMs, key, value, headers } = record
   const query = new URLSearchParams({ partition: `${partition}`, offset: `${offset}` })
-  const edit = `${pageUrl('topics', topic, 'write')}?${query}`
-  const isFolded = ({ name }: { readonly name: string }): boolean =>
+  const editUrl = `${pageUrl('topics', topic, 'write')}?${query}`
+  const isDlqHeader = ({ name }: { readonly name: string }): boolean =>
     record.deadLetter !== undefined && name.startsWith('__dlq.errors.')
-  const folded = headers.filter(isFolded)
+  const dlqHeaders = headers.filter(isDlqHeader)
   return html`
     <p class="soft">
       Partition ${partition}, offset ${offset}${timeMs < 0 ? '' : `, ${formatIsoTime(timeMs)}`}.${' '}
       <a href=${recordUrl(topic, partition, offset)}>Link to this record</a>
-      ${isText(record) ? html` · <a href=${edit}>Edit and send</a>` : null}
+      ${isText(record) ? html` · <a href=${editUrl}>Edit and send</a>` : null}
     </p>
     ${problem === null ? null : html`<p role="alert">The full record cannot be loaded. ${problem}</p>`}
     <${DeadLetter} topic=${topic} record=${record} />
-    <${Part} name="Value" field=${value} />
-    <${Part} name="Key" field=${key} />
-    ${headers.filter(header => !isFolded(header)).map(headerPart)}
-    ${folded.length === 0 ? null : html`<details><summary>Dead-letter headers</summary>${folded.map(headerPart)}</details>`}
+    <${FieldDetails} name="Value" field=${value} />
+    <${FieldDetails} name="Key" field=${key} />
+    ${headers.filter(header => !isDlqHeader(header)).map(headerPart)}
+    ${dlqHeaders.length === 0 ? null : html`<details><summary>Dead-letter headers</summary>${dlqHeaders.map(headerPart)}</details>`}
   `
 }
 
 function headerPart({ name, value }: RecordJson['headers'][number]): VNode {
-  return html`<${Part} name=${`Header ${name}`} field=${value} />`
+  return html`<${FieldDetails} name=${`Header ${name}`} field=${value} />`
 }
 
 function DeadLetter({ topic, record: { partition, offset, deadLetter: job } }: RecordProps): VNode | null {
@@ -69,20 +69,20 @@ function DeadLetter({ topic, record: { partition, offset, deadLetter: job } }: R
   </p>`
 }
 
-function Part({ name, field }: { readonly name: string; readonly field: Field | null }): VNode {
+function FieldDetails({ name, field }: { readonly name: string; readonly field: Field | null }): VNode {
   if (field === null) return html`<h4>${name} <small class="soft">null</small></h4>`
   const { kind, text, schema, isCut } = field
-  const fault = kind === 'json' && !isCut ? jsonErrorOf(text) : null
-  const of = schema === undefined ? '' : `, schema ${schema}`
-  const cut = isCut ? ', truncated' : ''
+  const jsonError = kind === 'json' && !isCut ? jsonErrorOf(text) : null
+  const schemaNote = schema === undefined ? '' : `, schema ${schema}`
+  const sizeNote = isCut ? ', truncated' : ''
   return html`
-    <h4>${name} <small class="soft">${KIND_TEXTS[kind]}${of}, ${bytes(field.bytes)}${cut}</small></h4>
-    ${fault === null ? null : html`<p><span class="tag bad">not valid JSON</span> ${fault}</p>`}
-    <pre tabindex="0">${kind === 'json' || kind === 'msgpack' ? indented(text) : text}</pre>
+    <h4>${name} <small class="soft">${KIND_TEXTS[kind]}${schemaNote}, ${bytes(field.bytes)}${sizeNote}</small></h4>
+    ${jsonError === null ? null : html`<p><span class="tag bad">not valid JSON</span> ${jsonError}</p>`}
+    <pre tabindex="0">${kind === 'json' || kind === 'msgpack' ? indentJson(text) : text}</pre>
   `
 }
 
-/** The JSON syntax error; null: there is none. */
+/** Returns the syntax error's message, or null if the JSON is valid. */
 function jsonErrorOf(json: string): string | null {
   try {
     JSON.parse(json)
@@ -94,7 +94,7 @@ function jsonErrorOf(json: string): string | null {
 }
 
 /** Changes only whitespace, because parsing would round large numbers. Invalid JSON is returned unchanged. */
-function indented(text: string): string {
+function indentJson(text: string): string {
   if (jsonErrorOf(text) !== null) return text
   let depth = 0
   const line = (): string => `\n${'  '.repeat(depth)}`
@@ -121,28 +121,31 @@ function isText({ fate, key, value, headers }: RecordJson): boolean {
 }
 
 /** Fetches the full record if the list has truncated one of its fields. */
-function useFullRecord(topic: string, listed: RecordJson): { record: RecordJson; problem: string | null } {
-  const [whole, setWhole] = useState<ReturnType<typeof useFullRecord>>({ record: listed, problem: null })
-  const isCut = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some(field => field?.isCut)
+function useFullRecord(topic: string, listRecord: RecordJson): { record: RecordJson; problem: string | null } {
+  const [result, setResult] = useState<ReturnType<typeof useFullRecord>>({ record: listRecord, problem: null })
+  const isTruncated = [listRecord.key, listRecord.value, ...listRecord.headers.map(({ value }) => value)].some(
+    field => field?.isCut
+  )
   useEffect(() => {
-    if (!isCut) return
-    const { partition, offset } = listed
+    if (!isTruncated) return
+    const { partition, offset } = listRecord
     void fetchFullRecord(topic, partition, offset).then(
-      found => setWhole({ record: found ?? listed, problem: found === null ? 'It has been deleted.' : null }),
-      (error: unknown) => setWhole({ record: listed, problem: requestErrorOf(error).message })
+      fullRecord =>
+        setResult({ record: fullRecord ?? listRecord, problem: fullRecord === null ? 'It has been deleted.' : null }),
+      (error: unknown) => setResult({ record: listRecord, problem: requestErrorOf(error).message })
     )
   }, [])
-  return whole
+  return result
 }
 
-/** With up to 1 MiB of each field; null if the record does not exist. Rejects as `request` does. */
+/** Fetches a record with up to 1 MiB per field. Null if it does not exist. Rejects as `request` does. */
 export async function fetchFullRecord(topic: string, partition: number, offset: number): Promise<RecordJson | null> {
   const from = `offset:${offset}`
   const query = new URLSearchParams({ topic, partition: `${partition}`, from, limit: '1', whole: '1' })
   for await (const line of linesOf<Line>(await request(`records?${query}`))) {
     if ('problem' in line) throw new ResponseError(409, line.problem)
-    const found = line.records.find(each => each.offset === offset)
-    if (found !== undefined) return found
+    const fullRecord = line.records.find(each => each.offset === offset)
+    if (fullRecord !== undefined) return fullRecord
     const [failure] = [...line.unavailable, ...line.undecodable]
     if (failure !== undefined) throw new ResponseError(409, `Partition ${partition} cannot be read: ${failure.reason}.`)
   }

@@ -14,11 +14,11 @@ import { FieldText, RecordDetails } from './record.ts'
 import { queryOf, RecordFilter } from './record-filter.ts'
 
 /** The phone breakpoint of the style sheets, below which tables have fewer columns. */
-const phone = matchMedia('(max-width: 700px)')
+const phoneQuery = matchMedia('(max-width: 700px)')
 
-const isNarrow = signal(phone.matches)
+const isNarrow = signal(phoneQuery.matches)
 
-phone.addEventListener('change', () => void (isNarrow.value = phone.matches))
+phoneQuery.addEventListener('change', () => void (isNarrow.value = phoneQuery.matches))
 
 const STARTS = [
   ['', 'Newest first'],
@@ -35,8 +35,8 @@ interface RecordsProps {
 }
 
 export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
-  const address = route.value.query
-  const query = queryOf(topic, address)
+  const pageQuery = route.value.query
+  const query = queryOf(topic, pageQuery)
   const stream = useRecords(query)
   return html`
     <${RecordFilter} partitions=${partitions} starts=${STARTS} hasKinds />
@@ -45,7 +45,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
     <${ErrorNotice} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
-      stream.rest !== null && !stream.isRunning && address.get('from') !== 'live'
+      stream.rest !== null && !stream.isRunning && pageQuery.get('from') !== 'live'
         ? html`<p class="more"><button type="button" onClick=${stream.resume}>Continue</button></p>`
         : null
     }
@@ -56,26 +56,26 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
 function Status({ stream }: { readonly stream: Streaming }): VNode {
   const { records, done, total, skipped, isRunning, rest, stop } = stream
   const isLive = route.value.query.get('from') === 'live'
-  const share = total === 0 ? 1 : done / total
-  const found = counted(records.length, 'record')
-  const more = skipped > 0 ? `, and ${formatInteger(skipped)} skipped because they arrived too fast` : ''
+  const fraction = total === 0 ? 1 : done / total
+  const countText = counted(records.length, 'record')
+  const suffix = skipped > 0 ? `, and ${formatInteger(skipped)} skipped because they arrived too fast` : ''
   const isSearch = (route.value.query.get('find') ?? '') !== ''
-  const scanned = isSearch
-    ? `, ${Math.floor(share * 100)} % of ${formatInteger(total)} scanned`
+  const scannedText = isSearch
+    ? `, ${Math.floor(fraction * 100)} % of ${formatInteger(total)} scanned`
     : ` of ${formatInteger(total)}`
   return html`<div class="standing" role="status">
     ${
       isLive
-        ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${found}${more}</span>`
-        : html`<span>${found}${rest === null ? '' : scanned}</span>`
+        ? html`<span class=${isRunning ? 'pulse' : ''}>${isRunning ? 'Live' : 'Stopped'}: ${countText}${suffix}</span>`
+        : html`<span>${countText}${rest === null ? '' : scannedText}</span>`
     }
-    ${isRunning && !isLive ? html`<progress value=${share} aria-label="Scanned" />` : null}
+    ${isRunning && !isLive ? html`<progress value=${fraction} aria-label="Scanned" />` : null}
     ${isRunning ? html`<button type="button" onClick=${stop}>Stop</button>` : null}
   </div>`
 }
 
 function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
-  const named = (group: readonly PartitionProblem[]): string =>
+  const subjectOf = (group: readonly PartitionProblem[]): string =>
     group.length === 1
       ? `Partition ${group[0]?.partition} is`
       : `Partitions ${group.map(each => each.partition).join(', ')} are each`
@@ -83,7 +83,7 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
   const sentences = [
     ...Array.from(
       Map.groupBy(unavailable, ({ reason }) => reason),
-      ([reason, group]) => `${named(group)} unavailable: ${reason}.`
+      ([reason, group]) => `${subjectOf(group)} unavailable: ${reason}.`
     ),
     ...undecodable.map(({ partition, reason }) => `In partition ${partition}, ${reason}.`),
     ...(schemaProblem === undefined ? [] : [`Records with a schema are shown as bytes: ${schemaProblem}.`])
@@ -93,12 +93,12 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
 }
 
 function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: Streaming }): VNode | null {
-  const [open, setOpen] = useState(route.value.query.get('open') ?? '')
+  const [expandedId, setExpandedId] = useState(route.value.query.get('open') ?? '')
   const { records, isRunning, rest, problem } = stream
   if (records.length === 0) {
     if (problem !== null) return null
-    const none = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
-    return html`<p class="empty">${isRunning ? 'Nothing so far…' : none}</p>`
+    const emptyText = rest === null ? 'There is no such record.' : 'No record was found in what could be read so far.'
+    return html`<p class="empty">${isRunning ? 'Nothing so far…' : emptyText}</p>`
   }
   return html`<table class="records">
     <thead>
@@ -113,8 +113,8 @@ function RecordTable({ topic, stream }: { readonly topic: string; readonly strea
     <tbody>
       ${records.map(record => {
         const id = `${record.partition}@${record.offset}`
-        const isOpen = id === open
-        const toggle = (): void => setOpen(isOpen ? '' : id)
+        const isOpen = id === expandedId
+        const toggle = (): void => setExpandedId(isOpen ? '' : id)
         return html`<${Row} key=${id} topic=${topic} record=${record} isOpen=${isOpen} toggle=${toggle} />`
       })}
     </tbody>

@@ -21,27 +21,27 @@ const RATES = [10, 100, 1000]
 export function Redrive({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
   const [to, setTo] = useState(sourceTopicOf(topic))
   const [rate, setRate] = useState('100')
-  const [last, setRun] = useState<Run | null>(null)
-  const current = useRef({ abort: new AbortController(), isStopping: false })
+  const [lastRun, setRun] = useState<Run | null>(null)
+  const activeRun = useRef({ abort: new AbortController(), isStopping: false })
   const parameters = `${queryOf(topic, route.value.query)}&${new URLSearchParams({ to })}`
   // A count is valid only for its selection. A started redrive stays until it is done or discarded.
-  const run = last !== null && (isUnfinished(last) || last.parameters === parameters) ? last : null
+  const run = lastRun !== null && (isUnfinished(lastRun) || lastRun.parameters === parameters) ? lastRun : null
   const control = (): RunControl => {
-    current.current.abort.abort()
-    const own = { abort: new AbortController(), isStopping: false }
-    current.current = own
-    const { signal } = own.abort
-    return { signal, isStopping: () => own.isStopping, show: next => void (signal.aborted || setRun(next)) }
+    activeRun.current.abort.abort()
+    const runState = { abort: new AbortController(), isStopping: false }
+    activeRun.current = runState
+    const { signal } = runState.abort
+    return { signal, isStopping: () => runState.isStopping, show: next => void (signal.aborted || setRun(next)) }
   }
   useEffect(() => {
-    const saved = savedRun(topic)
-    setRun(saved)
-    if (saved !== null) void countRecords(saved, control())
-    return () => current.current.abort.abort()
+    const storedRun = savedRun(topic)
+    setRun(storedRun)
+    if (storedRun !== null) void countRecords(storedRun, control())
+    return () => activeRun.current.abort.abort()
   }, [topic, token.value])
   useEffect(() => {
-    if (last === null || run !== null) return
-    current.current.abort.abort()
+    if (lastRun === null || run !== null) return
+    activeRun.current.abort.abort()
     setRun(null)
   }, [parameters])
   const set = (change: (value: string) => void) => (event: Event) =>
@@ -53,7 +53,7 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
   const actions: Actions = {
     send: skip => void (run && sendRecords(run, { rate, skip }, control())),
     stop() {
-      current.current.isStopping = true
+      activeRun.current.isStopping = true
     },
     discard() {
       forgetRun(topic)
@@ -96,11 +96,11 @@ interface ProgressProps {
 function Progress({ run, topic, actions }: ProgressProps): VNode {
   const { phase, isStarted, remaining, progress, problem } = run
   const isRunning = phase === 'counting' || phase === 'sending'
-  const share = progress === null ? 0 : progress.done / Math.max(1, progress.total)
+  const fraction = progress === null ? 0 : progress.done / Math.max(1, progress.total)
   const canSend = phase === 'counted' && !isStarted && remaining > 0
   const canResume = isUnfinished(run) && !isRunning
-  const rejected = canResume ? (progress?.rejected ?? null) : null
-  const link = rejected && recordUrl(topic, rejected.partition, rejected.offset)
+  const rejectedRecord = canResume ? (progress?.rejected ?? null) : null
+  const link = rejectedRecord && recordUrl(topic, rejectedRecord.partition, rejectedRecord.offset)
   const button = (label: string, onClick: () => void, kind = ''): VNode =>
     html`<button type="button" class=${kind} onClick=${onClick}>${label}</button>${' '}`
   const send = (): void => actions.send(null)
@@ -108,10 +108,10 @@ function Progress({ run, topic, actions }: ProgressProps): VNode {
     <div class="panel plan" role="status">
       ${summaryOf(run).map(sentence => html`<p>${sentence}</p>`)}
       ${link && html`<p><a href=${link}>Show the rejected record</a></p>`}
-      ${isRunning ? html`<progress value=${share} /> ${button('Stop', actions.stop)}` : null}
+      ${isRunning ? html`<progress value=${fraction} /> ${button('Stop', actions.stop)}` : null}
       ${canSend ? button(`Send ${counted(remaining, 'record')}`, send, 'main') : null}
       ${canResume ? button('Resume', send, 'main') : null}
-      ${rejected && button('Skip it and resume', () => actions.send(rejected))}
+      ${rejectedRecord && button('Skip it and resume', () => actions.send(rejectedRecord))}
       ${canResume ? button('Discard', actions.discard) : null}
     </div>
     <${ErrorNotice} problem=${problem} />

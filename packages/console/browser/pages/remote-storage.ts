@@ -21,7 +21,7 @@ export function RemoteStorage({ remote, brokers }: RemoteStorageProps): VNode {
     <h2>Object store</h2>
     ${url === null ? null : html`<p><code>${url}</code></p>`}
     <dl class="facts">
-      <${Fact} name="Last restorable cut" value=${cutText(backup)} isBad=${backup.isOverdue} />
+      <${Fact} name="Last restorable cut" value=${backupAgeText(backup)} isBad=${backup.isOverdue} />
       <${Fact} name="Upload lag" value=${lagText(uploadLag)} />
       <${Fact} name="Tiered data" value=${`${bytes(sizeBytes)} in ${counted(segments, 'segment')}`} />
       ${originSegments === 0 ? null : html`<${Fact} name="Left to copy" value=${counted(originSegments, 'segment')} />`}
@@ -50,15 +50,17 @@ export function lagText(lag: UploadLag | null): string {
   return lag.bytes === 0 ? 'none' : `${bytes(lag.bytes)}, ${duration(lag.ms)}`
 }
 
-function cutText({ intervalMs, ageMs }: RemoteFacts['backup']): string {
+function backupAgeText({ intervalMs, ageMs }: RemoteFacts['backup']): string {
   const age = ageMs === null ? 'none' : `${duration(ageMs)} ago`
   return intervalMs === 0 ? `${age} (backup is off)` : age
 }
 
 function Broker({ id, broker }: { readonly id: number; readonly broker: RemoteBrokerFacts | undefined }): VNode {
   const state = broker?.state ?? 'no response'
-  const sum = (name: 'count' | 'failed', only?: string): string => {
-    const requests = broker?.requests.filter(({ operation }) => only === undefined || operation === only)
+  const sum = (name: 'count' | 'failed', operationFilter?: string): string => {
+    const requests = broker?.requests.filter(
+      ({ operation }) => operationFilter === undefined || operation === operationFilter
+    )
     return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, formatInteger)
   }
   return html`<tr>

@@ -22,48 +22,48 @@ interface ResetPreview {
   readonly isDone: boolean
 }
 
-const ALL = ''
+const ALL_PARTITIONS = ''
 const idOf = ({ topic, partition }: Pick<OffsetReset, 'topic' | 'partition'>): string => `${topic} ${partition}`
 
 export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | null {
   // The selection is stored by name, because the order of the partitions changes with their lag.
-  const [chosen, setChosen] = useState(() => group.offsets.map(idOf)[0] ?? ALL)
+  const [selectedId, setSelectedId] = useState(() => group.offsets.map(idOf)[0] ?? ALL_PARTITIONS)
   const [kind, setKind] = useState<Target['kind']>('skip')
-  const [shown, setShown] = useState<ResetPreview | null>(null)
+  const [preview, setPreview] = useState<ResetPreview | null>(null)
   const [problem, setProblem] = useState<ResponseError | null>(null)
-  const latest = useRef(0)
+  const latestRequestId = useRef(0)
   if (group.offsets.length === 0) return null
   /** Discards the responses to earlier requests. */
   const begin = (): number => {
-    setShown(null)
+    setPreview(null)
     setProblem(null)
-    return ++latest.current
+    return ++latestRequestId.current
   }
   const send = (path: string, body: ResetPreviewRequest | ResetRequest, isDone: boolean): void => {
-    const own = begin()
-    const isCurrent = (): boolean => own === latest.current
+    const requestId = begin()
+    const isCurrent = (): boolean => requestId === latestRequestId.current
     void requestJson<OffsetReset[]>(path, { body }).then(
-      moves => isCurrent() && setShown({ moves, isDone }),
+      moves => isCurrent() && setPreview({ moves, isDone }),
       (error: unknown) => isCurrent() && setProblem(isDone ? changeErrorOf(error) : requestErrorOf(error))
     )
   }
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     const target = targetOf(kind, new FormData(event.currentTarget as HTMLFormElement))
-    const partition = group.offsets.find(each => idOf(each) === chosen)
-    if (partition === undefined && chosen !== ALL)
-      return setProblem(new ResponseError(404, `The group has no offset for ${chosen}.`))
-    const only = partition === undefined ? null : { topic: partition.topic, partition: partition.partition }
-    send('plan-moves', { id: group.id, partition: only, target }, false)
+    const partition = group.offsets.find(each => idOf(each) === selectedId)
+    if (partition === undefined && selectedId !== ALL_PARTITIONS)
+      return setProblem(new ResponseError(404, `The group has no offset for ${selectedId}.`))
+    const topicPartition = partition === undefined ? null : { topic: partition.topic, partition: partition.partition }
+    send('plan-moves', { id: group.id, partition: topicPartition, target }, false)
   }
   const set = (change: (value: string) => void) => (event: Event) =>
     change((event.currentTarget as HTMLSelectElement).value)
   return html`
     <h2>Reset offsets</h2>
     <form class="tools" onSubmit=${onSubmit} onInput=${begin}>
-      <select aria-label="Partition" value=${chosen} onChange=${set(setChosen)}>
+      <select aria-label="Partition" value=${selectedId} onChange=${set(setSelectedId)}>
         ${group.offsets.map(each => html`<option key=${idOf(each)} value=${idOf(each)}>${each.topic} ${each.partition}</option>`)}
-        <option key=${ALL} value=${ALL}>All partitions</option>
+        <option key=${ALL_PARTITIONS} value=${ALL_PARTITIONS}>All partitions</option>
       </select>
       <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as Target['kind']))}>
         ${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}
@@ -74,10 +74,10 @@ export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | 
     </form>
     <${ErrorNotice} problem=${problem} />
     ${
-      shown === null
+      preview === null
         ? null
         : html`<${ResetList}
-            shown=${shown} members=${group.members}
+            shown=${preview} members=${group.members}
             move=${(moves: readonly OffsetReset[]) => send('move-offsets', { id: group.id, moves }, true)}
           />`
     }
@@ -100,24 +100,25 @@ interface ResetListProps {
 }
 
 function ResetList({ shown: { moves, isDone }, members, move }: ResetListProps): VNode {
-  const changed = moves.filter(({ from, to, problem }) => from !== to || problem !== null)
-  const possible = changed.filter(({ problem }) => problem === null)
-  const end =
+  const changes = moves.filter(({ from, to, problem }) => from !== to || problem !== null)
+  const validResets = changes.filter(({ problem }) => problem === null)
+  const footer =
     members > 0
       ? html`<p>Stop the group's ${counted(members, 'consumer')} first.</p>`
-      : html`<button type="button" class="main" onClick=${() => move(possible)}>Reset ${counted(possible.length, 'offset')}</button>`
+      : html`<button type="button" class="main" onClick=${() => move(validResets)}>Reset ${counted(validResets.length, 'offset')}</button>`
   return html`<div class="panel plan" role="status">
-    ${changed.length === 0 ? html`<p>Nothing would change.</p>` : null}
+    ${changes.length === 0 ? html`<p>Nothing would change.</p>` : null}
     <ul>
-      ${changed.map(({ topic, partition, from, to, problem }) => {
-        const what = to > from ? `skips ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
+      ${changes.map(({ topic, partition, from, to, problem }) => {
+        const effect =
+          to > from ? `skips ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
         return html`<li>
-          <b>${topic} ${partition}</b>: ${formatInteger(from)}${from === to ? '' : ` → ${formatInteger(to)}, ${what}`}
+          <b>${topic} ${partition}</b>: ${formatInteger(from)}${from === to ? '' : ` → ${formatInteger(to)}, ${effect}`}
           ${problem === null ? null : html` <span class="tag bad">${problem}</span>`}
           ${isDone && problem === null ? html` <span class="tag good">reset</span>` : null}
         </li>`
       })}
     </ul>
-    ${possible.length === 0 || isDone ? null : end}
+    ${validResets.length === 0 || isDone ? null : footer}
   </div>`
 }

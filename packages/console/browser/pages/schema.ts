@@ -11,15 +11,15 @@ import { pageUrl, route, updateQuery } from '../route.ts'
 import { sideBySide } from '../side-by-side.ts'
 import { kindName } from './schemas.ts'
 
-const LIVE_MS = 10_000
+const POLL_MS = 10_000
 
 export function SchemaPage({ name }: { readonly name: string }): VNode {
-  const chosen = new URLSearchParams({ name })
+  const query = new URLSearchParams({ name })
   for (const key of ['old', 'fresh']) {
     const version = route.value.query.get(key)
-    if (version !== null) chosen.set(key, version)
+    if (version !== null) query.set(key, version)
   }
-  const { data, problem } = usePolled<SubjectPage>(`subject?${chosen}`, LIVE_MS)
+  const { data, problem } = usePolled<SubjectPage>(`subject?${query}`, POLL_MS)
   if (problem !== null) return html`<h1>${name}</h1><p>${problem.message} <a href="#/schemas">All schemas</a></p>`
   if (data === null) return html`<h1>${name}</h1><p class="soft">Loading…</p>`
   const { type, versions, level, topic, old, fresh, usedBy } = data
@@ -45,10 +45,10 @@ export function SchemaPage({ name }: { readonly name: string }): VNode {
 
 function Compatibility({ page: { old, fresh, backward, forward } }: { readonly page: SubjectPage }): VNode {
   const [newer, older] = (old?.version ?? 0) > fresh.version ? [old, fresh] : [fresh, old]
-  const [ofNewer, ofOlder] = newer === fresh ? [backward, forward] : [forward, backward]
+  const [newerReaderErrors, olderReaderErrors] = newer === fresh ? [backward, forward] : [forward, backward]
   return html`<ul class="findings">
-    <${CompatibilityResult} reader=${newer?.version} writer=${older?.version} reasons=${ofNewer} />
-    <${CompatibilityResult} reader=${older?.version} writer=${newer?.version} reasons=${ofOlder} />
+    <${CompatibilityResult} reader=${newer?.version} writer=${older?.version} reasons=${newerReaderErrors} />
+    <${CompatibilityResult} reader=${older?.version} writer=${newer?.version} reasons=${olderReaderErrors} />
   </ul>`
 }
 
@@ -109,9 +109,9 @@ function Versions({ title, versions }: VersionsProps): VNode | null {
   return html`<h2>${title}</h2>
     <ul class="timeline">
       ${versions.map(({ subject, version, name }) => {
-        const address = `${pageUrl('schemas', subject)}?fresh=${version}`
+        const url = `${pageUrl('schemas', subject)}?fresh=${version}`
         return html`<li key=${`${subject} ${version}`}>
-          <a href=${address}>${subject}</a> version ${version}${name === undefined ? '' : `, as ${name}`}
+          <a href=${url}>${subject}</a> version ${version}${name === undefined ? '' : `, as ${name}`}
         </li>`
       })}
     </ul>`
@@ -132,7 +132,7 @@ function linesOf({ schema, schemaType }: SchemaVersionFacts): string[] {
   }
 }
 
-/** A 64-bit default would be rounded. Older browsers give no source text. */
+/** A JSON reviver that keeps 64-bit defaults from being rounded, if the browser provides the source text. */
 function keepDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value !== 'number' || context?.source === undefined) return value
   return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(context.source)

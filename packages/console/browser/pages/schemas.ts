@@ -9,11 +9,11 @@ import { formatInteger, formatTime } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, route } from '../route.ts'
 
-const LIVE_MS = 5_000
+const POLL_MS = 5_000
 
 export function SchemasPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<SubjectList>(`subjects?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<SubjectList>(`subjects?find=${encodeURIComponent(find)}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Schemas</h1>
@@ -67,7 +67,7 @@ export function kindName(type: string): string {
 
 /** Links to the subjects of a topic's keys and values. */
 export function TopicSchemas({ topic }: { readonly topic: string }): VNode | null {
-  const { data } = usePolled<SubjectList>(`subjects?topic=${encodeURIComponent(topic)}`, LIVE_MS)
+  const { data } = usePolled<SubjectList>(`subjects?topic=${encodeURIComponent(topic)}`, POLL_MS)
   if (data === null || data.subjects.length === 0) return null
   return html`<p>
     Schemas:${data.subjects.map(({ name }) => html` <a key=${name} href=${pageUrl('schemas', name)}>${name}</a>`)}

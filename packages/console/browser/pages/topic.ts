@@ -18,7 +18,7 @@ import { TopicSchemas } from './schemas.ts'
 import { ConsumerGroups } from './topics.ts'
 import { WriteRecord } from './write-record.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 
 const TABS = [
   ['', 'Records'],
@@ -29,7 +29,7 @@ const TABS = [
 ] as const
 
 export function TopicPage({ name, tab }: { readonly name: string; readonly tab: string }): VNode {
-  const { data: topic, problem } = usePolled<Page>(`topic?name=${encodeURIComponent(name)}`, LIVE_MS)
+  const { data: topic, problem } = usePolled<Page>(`topic?name=${encodeURIComponent(name)}`, POLL_MS)
   if (problem !== null) return html`<h1>${name}</h1><p>${problem.message} <a href="#/topics">All topics</a></p>`
   if (topic === null) return html`<h1>${name}</h1><p class="soft">Loading…</p>`
   return html`
@@ -49,8 +49,8 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
     <${TopicSchemas} topic=${name} />
     <nav class="tabs" aria-label="Topic views">
       ${TABS.map(([segment, label]) => {
-        const address = segment === '' ? pageUrl('topics', name) : pageUrl('topics', name, segment)
-        return html`<a href=${address} aria-current=${segment === tab ? 'page' : undefined}>${label}</a>`
+        const url = segment === '' ? pageUrl('topics', name) : pageUrl('topics', name, segment)
+        return html`<a href=${url} aria-current=${segment === tab ? 'page' : undefined}>${label}</a>`
       })}
     </nav>
     <${Content} topic=${topic} tab=${tab} />
@@ -59,9 +59,9 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
 
 function sizeText(topic: Page): string {
   if (topic.offline === topic.partitions) return 'size unknown'
-  const local = partialSum(bytes(topic.size), topic)
-  const remote = topic.logs.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0)
-  const size = isTiered(topic.logs) ? `${local} local, ${partialSum(bytes(remote), topic)} remote` : local
+  const localSize = partialSum(bytes(topic.size), topic)
+  const remoteBytes = topic.logs.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0)
+  const size = isTiered(topic.logs) ? `${localSize} local, ${partialSum(bytes(remoteBytes), topic)} remote` : localSize
   return `${size}, ${partialSum(counted(topic.records, 'record'), topic)}`
 }
 
@@ -83,10 +83,10 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
 function RedriveTab({ topic: { name, partitions, settings } }: { readonly topic: Page }): VNode {
   const optIn = settings.find(setting => setting.name === 'errors.deadletterqueue.group.enable')
   const mode = route.value.query.get('mode') ?? (optIn?.value?.toLowerCase() === 'true' ? 'jobs' : 'copy')
-  const other = `${pageUrl('topics', name, 'redrive')}?mode=${mode === 'jobs' ? 'copy' : 'jobs'}`
+  const otherModeUrl = `${pageUrl('topics', name, 'redrive')}?mode=${mode === 'jobs' ? 'copy' : 'jobs'}`
   const label = mode === 'jobs' ? 'Copy records to a topic instead' : 'Redrive the dead letters of share groups instead'
   return html`
-    <p class="soft"><a href=${other}>${label}</a></p>
+    <p class="soft"><a href=${otherModeUrl}>${label}</a></p>
     <${mode === 'jobs' ? DeadLetters : Redrive} topic=${name} partitions=${partitions} />
   `
 }
@@ -163,13 +163,13 @@ type Setting = Page['settings'][number]
 
 /** Overrides come first. */
 function Settings({ name, settings }: Pick<Page, 'name' | 'settings'>): VNode {
-  const idle = settings.filter(({ text, isOwn }) => text.startsWith('No effect') && !isOwn)
-  const others = settings.filter(setting => !idle.includes(setting))
+  const ignoredSettings = settings.filter(({ text, isOwn }) => text.startsWith('No effect') && !isOwn)
+  const activeSettings = settings.filter(setting => !ignoredSettings.includes(setting))
   return html`
-    <${SettingTable} topic=${name} settings=${others.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn))} />
+    <${SettingTable} topic=${name} settings=${activeSettings.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn))} />
     <details class="idle">
-      <summary>${counted(idle.length, 'Kafka setting')} that StreamBus accepts and ignores</summary>
-      <${SettingTable} topic=${name} settings=${idle} />
+      <summary>${counted(ignoredSettings.length, 'Kafka setting')} that StreamBus accepts and ignores</summary>
+      <${SettingTable} topic=${name} settings=${ignoredSettings} />
     </details>
   `
 }
@@ -192,12 +192,12 @@ function SettingTable({ topic, settings }: { readonly topic: string; readonly se
     <tbody>
       ${settings.map(setting => {
         const { name, value, isOwn, inherited, text } = setting
-        const meaning = readableConfigValue(name, value)
+        const displayValue = readableConfigValue(name, value)
         return html`<tr key=${name}>
           <th scope="row"><code>${name}</code></th>
           <td>
-            ${meaning === 'no limit' ? null : html`<code class=${isOwn ? 'strong' : ''}>${value || '–'}</code>`}
-            ${meaning === null ? null : html` <small class="soft unit">${meaning}</small>`}
+            ${displayValue === 'no limit' ? null : html`<code class=${isOwn ? 'strong' : ''}>${value || '–'}</code>`}
+            ${displayValue === null ? null : html` <small class="soft unit">${displayValue}</small>`}
             ${isOwn ? html`<br /><small class="soft unit">default: ${inheritedText(inherited)}</small>` : null}
           </td>
           <td class="wide soft">${text}</td>

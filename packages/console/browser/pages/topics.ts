@@ -10,14 +10,14 @@ import { html } from '../html.ts'
 import { pageUrl, route, updateQuery } from '../route.ts'
 import { timeLagText } from './groups.ts'
 
-const LIVE_MS = 3_000
+const POLL_MS = 3_000
 const GROUPS_SHOWN = 3
 
 export function TopicsPage(): VNode {
   const { query } = route.value
   const find = query.get('find') ?? ''
   const sort = query.get('sort') ?? 'name'
-  const { data, problem } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, LIVE_MS)
+  const { data, problem } = usePolled<TopicList>(`topics?${new URLSearchParams({ find, sort })}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Topics</h1>
@@ -31,7 +31,7 @@ export function TopicsPage(): VNode {
 }
 
 function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: string }): VNode {
-  const { topics, total, size: sizeOfAll } = list
+  const { topics, total, size: totalSize } = list
   const isPartial = list.missingBrokers.length > 0
   if (topics.length === 0 && total > 0) return html`<p class="empty">No topics match.</p>`
   if (topics.length === 0) {
@@ -54,7 +54,7 @@ function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: s
     </thead>
     <tbody>
       ${topics.map(topic => {
-        const share = sort === 'size' && sizeOfAll > 0 && !isPartial ? topic.size / sizeOfAll : null
+        const share = sort === 'size' && totalSize > 0 && !isPartial ? topic.size / totalSize : null
         return html`<${Row} key=${topic.name} topic=${topic} share=${share} isPartial=${isPartial} />`
       })}
     </tbody>
@@ -100,11 +100,11 @@ function Share({ share }: { readonly share: number }): VNode {
 
 export function ConsumerGroups({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
   if (groups.length === 0) return html`<span class="soft">${isPartial ? 'unknown' : 'none'}</span>`
-  const rest = groups.length - GROUPS_SHOWN
+  const omittedCount = groups.length - GROUPS_SHOWN
   return html`<span class="readers">
     ${groups.slice(0, GROUPS_SHOWN).map(group => {
       return html`<a href=${pageUrl('groups', group.id)}>${group.id} <small class="soft">${timeLagText(group)}</small></a>`
     })}
-    ${rest > 0 ? html`<span class="soft">and ${rest} more</span>` : null}
+    ${omittedCount > 0 ? html`<span class="soft">and ${omittedCount} more</span>` : null}
   </span>`
 }

@@ -9,19 +9,19 @@ import { pageUrl, recordUrl } from '../route.ts'
 import { Abort } from './abort.ts'
 import { State } from './transactions.ts'
 
-const LIVE_MS = 2_000
+const POLL_MS = 2_000
 
 export function TransactionPage({ id }: { readonly id: string }): VNode {
-  const { data, problem } = usePolled<Page>(`transaction?id=${encodeURIComponent(id)}`, LIVE_MS)
+  const { data, problem } = usePolled<Page>(`transaction?id=${encodeURIComponent(id)}`, POLL_MS)
   if (problem !== null)
     return html`<h1>${id}</h1><p>${problem.message} <a href="#/transactions">All transactions</a></p>`
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   const { state, openMs, timeoutMs, updatedMs, producerId, producerEpoch, places } = data
-  const seen = { kind: 'known', id, producerId, producerEpoch }
-  const last = `Last update: ${formatTime(updatedMs, Date.now())}.`
-  const about =
+  const abortTarget = { kind: 'known', id, producerId, producerEpoch }
+  const lastUpdateText = `Last update: ${formatTime(updatedMs, Date.now())}.`
+  const statusText =
     openMs === null
-      ? `No transaction is open. ${last}`
+      ? `No transaction is open. ${lastUpdateText}`
       : `Open for ${duration(openMs)}. The coordinator aborts it at its timeout of ${duration(timeoutMs)}.`
   return html`
     <p class="trail"><a href="#/transactions">Transactions</a></p>
@@ -30,13 +30,13 @@ export function TransactionPage({ id }: { readonly id: string }): VNode {
       <${State} state=${state} />
     </div>
     <${MissingBrokers} ids=${data.missingBrokers} />
-    <p>${about}</p>
+    <p>${statusText}</p>
     <p class="soft">Producer ${producerId}, epoch ${producerEpoch}.</p>
     ${openMs === null ? null : html`<${BlockedPartitions} places=${places} />`}
     ${
       state === 'Ongoing'
         ? html`<h2>Abort</h2>
-            <${Abort} key=${producerEpoch} target=${seen} places=${places} />`
+            <${Abort} key=${producerEpoch} target=${abortTarget} places=${places} />`
         : null
     }
   `
@@ -55,13 +55,13 @@ function BlockedPartitions({ places }: { readonly places: readonly BlockedPartit
       </thead>
       <tbody>
         ${places.map(({ topic, partition, undecided, waiting }) => {
-          const at = undecided === null || waiting === 0 ? null : recordUrl(topic, partition, undecided)
+          const url = undecided === null || waiting === 0 ? null : recordUrl(topic, partition, undecided)
           return html`<tr key=${`${topic} ${partition}`}>
             <th scope="row">
               <a href=${pageUrl('topics', topic)}>${topic}</a> <span class="soft">${partition}</span>
             </th>
             <td class="number">
-              ${at === null ? orUnknown(undecided) : html`<a href=${at}>${orUnknown(undecided)}</a>`}
+              ${url === null ? orUnknown(undecided) : html`<a href=${url}>${orUnknown(undecided)}</a>`}
             </td>
             <td class="number strong">${orUnknown(waiting)}</td>
           </tr>`

@@ -8,7 +8,7 @@ import { html } from '../html.ts'
 import { pageUrl, recordUrl, route } from '../route.ts'
 import { Abort } from './abort.ts'
 
-const LIVE_MS = 2_000
+const POLL_MS = 2_000
 
 /** The label and tag style of each of Kafka's transaction states. */
 const STATES: Readonly<Record<string, readonly [text: string, kind: string]>> = {
@@ -24,7 +24,7 @@ const STATES: Readonly<Record<string, readonly [text: string, kind: string]>> = 
 
 export function TransactionsPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<TransactionList>(`transactions?find=${encodeURIComponent(find)}`, LIVE_MS)
+  const { data, problem } = usePolled<TransactionList>(`transactions?find=${encodeURIComponent(find)}`, POLL_MS)
   return html`
     <div class="head">
       <h1>Transactions</h1>
@@ -55,17 +55,17 @@ function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
       read_committed consumers until you abort it.
     </p>
     <ul class="findings">
-      ${hanging.map(({ lastTimestampMs, waiting, ...seen }) => {
-        const { topic, partition, producerId, firstOffset } = seen
-        const first = recordUrl(topic, partition, firstOffset)
-        const places = [{ topic, partition, undecided: firstOffset, waiting }]
+      ${hanging.map(({ lastTimestampMs, waiting, ...transaction }) => {
+        const { topic, partition, producerId, firstOffset } = transaction
+        const firstRecordUrl = recordUrl(topic, partition, firstOffset)
+        const partitions = [{ topic, partition, undecided: firstOffset, waiting }]
         return html`<li class="warning" key=${`${topic} ${partition} ${producerId}`}>
           <h3>${topic}-${partition}</h3>
           <p>
-            Open since <a href=${first}>offset ${formatInteger(firstOffset)}</a>, last written to at${' '}
+            Open since <a href=${firstRecordUrl}>offset ${formatInteger(firstOffset)}</a>, last written to at${' '}
             ${formatTime(lastTimestampMs, Date.now())}. Blocked records: ${orUnknown(waiting)}.
           </p>
-          <${Abort} target=${{ kind: 'hanging', ...seen }} places=${places} />
+          <${Abort} target=${{ kind: 'hanging', ...transaction }} places=${partitions} />
         </li>`
       })}
     </ul>

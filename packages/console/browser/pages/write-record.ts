@@ -16,7 +16,7 @@ interface WriteProps {
   readonly bootstrap: string
 }
 
-interface Written {
+interface ProduceResult {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -32,8 +32,8 @@ export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
   useEffect(() => {
     if (!isEdit) return
     setProblem(null)
-    const found = fetchFullRecord(topic, Number(query.get('partition')), Number(query.get('offset')))
-    void found.then(setRecord, (error: unknown) => setProblem(requestErrorOf(error)))
+    const recordPromise = fetchFullRecord(topic, Number(query.get('partition')), Number(query.get('offset')))
+    void recordPromise.then(setRecord, (error: unknown) => setProblem(requestErrorOf(error)))
   }, [token.value])
   if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
   if (record === undefined) return html`<p class="soft">Loading…</p>`
@@ -42,13 +42,13 @@ export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
 }
 
 function Form({ record, topic, bootstrap }: WriteProps & { readonly record: RecordJson | null }): VNode {
-  const [written, setWritten] = useState<Written | null>(null)
+  const [result, setResult] = useState<ProduceResult | null>(null)
   const [problem, setProblem] = useState<ResponseError | null>(null)
   // A second click must not write a second record.
   const [isBusy, setBusy] = useState(false)
   const onSubmit = async (event: Event): Promise<void> => {
     event.preventDefault()
-    setWritten(null)
+    setResult(null)
     setProblem(null)
     setBusy(true)
     const form = new FormData(event.currentTarget as HTMLFormElement)
@@ -56,40 +56,40 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Reco
       const value = form.get(name)
       return typeof value === 'string' ? value : ''
     }
-    const typed = { key: text('key'), value: text('value'), headers: text('headers') }
-    const body = { topic: text('topic').trim(), partition: null, ...producedOf(typed, record) }
+    const formTexts = { key: text('key'), value: text('value'), headers: text('headers') }
+    const body = { topic: text('topic').trim(), partition: null, ...producedOf(formTexts, record) }
     try {
-      const position = await requestJson<Pick<Written, 'partition' | 'offset'>>('records', { body })
-      setWritten({ topic: body.topic, ...position, command: produceCommand(body, bootstrap) })
+      const position = await requestJson<Pick<ProduceResult, 'partition' | 'offset'>>('records', { body })
+      setResult({ topic: body.topic, ...position, command: produceCommand(body, bootstrap) })
     } catch (error) {
       setProblem(changeErrorOf(error))
     }
     setBusy(false)
   }
-  const shown = record === null ? null : textsOf(record)
+  const texts = record === null ? null : textsOf(record)
   return html`
     <form class="panel write" onSubmit=${onSubmit}>
       <label>
-        Key <input name="key" placeholder="none" spellcheck=${false} defaultValue=${shown?.key ?? ''} />
+        Key <input name="key" placeholder="none" spellcheck=${false} defaultValue=${texts?.key ?? ''} />
       </label>
       <label>Topic <input name="topic" required defaultValue=${topic} /></label>
       <label class="row">
         Value
-        <textarea name="value" rows="10" spellcheck=${false} defaultValue=${shown?.value ?? ''}></textarea>
+        <textarea name="value" rows="10" spellcheck=${false} defaultValue=${texts?.value ?? ''}></textarea>
       </label>
       <label class="row">
         Headers, one per line
-        <textarea name="headers" rows="3" placeholder="source: console" defaultValue=${shown?.headers ?? ''}></textarea>
+        <textarea name="headers" rows="3" placeholder="source: console" defaultValue=${texts?.headers ?? ''}></textarea>
       </label>
       <button type="submit" class="main" disabled=${isBusy}>Write the record</button>
-      <${WrittenText} written=${written} />
+      <${ResultText} written=${result} />
     </form>
     <${ErrorNotice} problem=${problem} />
-    ${written?.command ? html`<${Command} key=${written.command} text=${written.command} />` : null}
+    ${result?.command ? html`<${Command} key=${result.command} text=${result.command} />` : null}
   `
 }
 
-function WrittenText({ written }: { readonly written: Written | null }): VNode {
+function ResultText({ written }: { readonly written: ProduceResult | null }): VNode {
   if (written === null) return html`<span role="status" />`
   const { topic, partition, offset } = written
   return html`<span role="status">

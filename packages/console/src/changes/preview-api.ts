@@ -13,9 +13,9 @@ import {
 } from '@streambus/admin/changes'
 import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, json } from '../http.ts'
 
-const ROUTES = '/console/api/admin/'
+const ROUTE_PREFIX = '/console/api/admin/'
 const DIFFERENCES_MAX = 200
-/** These control access to the cluster: with them, the role `operate` could grant itself `admin`. */
+/** Changes that require the role `admin`, because they would let the role `operate` escalate its privileges. */
 const SECURITY_CHANGES: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'create-acls',
   'delete-acl',
@@ -23,7 +23,8 @@ const SECURITY_CHANGES: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
   'delete-user',
   'set-quotas'
 ])
-const STALE = 'The cluster has changed since this preview, so nothing was applied. Preview the change again.'
+const STALE_PREVIEW_MESSAGE =
+  'The cluster has changed since this preview, so nothing was applied. Preview the change again.'
 
 export interface AdminRequest extends ConsoleRequest {
   /** False: the caller has logged in with a role below `admin`. */
@@ -32,10 +33,10 @@ export interface AdminRequest extends ConsoleRequest {
 
 /** `tasks` is null during startup and shutdown. */
 export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleResponse> {
-  if (tasks === null) return errorResponse(ROUTES, 503, 'The broker is starting or shutting down.')
+  if (tasks === null) return errorResponse(ROUTE_PREFIX, 503, 'The broker is starting or shutting down.')
   const { method, path, query } = request
   try {
-    switch (`${method} ${path.slice(ROUTES.length)}`) {
+    switch (`${method} ${path.slice(ROUTE_PREFIX.length)}`) {
       case 'GET reassignments':
         return json(path, await tasks.reassignments(query.get('topic')))
       case 'POST preview':
@@ -43,7 +44,7 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
       case 'POST apply':
         return await forTrusted(async () => json(path, await apply(request, tasks)))(request)
       default:
-        return errorResponse(ROUTES, 404, 'The console has no such route.')
+        return errorResponse(ROUTE_PREFIX, 404, 'The console has no such route.')
     }
   } catch (error) {
     if (!(error instanceof ChangeRejected)) throw error
@@ -70,19 +71,19 @@ async function apply(request: AdminRequest, tasks: AdminTasks): Promise<Applied>
   if (typeof fingerprint !== 'string') throw new ChangeRejected('Preview the change before applying it.', 400)
   if (typeof password !== 'string') throw new ChangeRejected('The password is not a string.', 400)
   const plan = await tasks.plan(changeOf(body, request), false)
-  if (fingerprintOf(plan) !== fingerprint) throw new ChangeRejected(STALE, 409)
+  if (fingerprintOf(plan) !== fingerprint) throw new ChangeRejected(STALE_PREVIEW_MESSAGE, 409)
   return { message: await plan.apply(password) }
 }
 
 function bodyOf({ body }: AdminRequest): Readonly<Record<string, unknown>> {
-  let parsed: unknown = null
+  let value: unknown = null
   try {
-    parsed = JSON.parse(body)
+    value = JSON.parse(body)
   } catch {
     // The parser's message quotes the body, which may contain a password.
   }
-  if (!isObject(parsed)) throw new ChangeRejected('The request body is not a JSON object.', 400)
-  return parsed
+  if (!isObject(value)) throw new ChangeRejected('The request body is not a JSON object.', 400)
+  return value
 }
 
 function changeOf(body: Readonly<Record<string, unknown>>, { isAdmin }: AdminRequest): AdminChange {

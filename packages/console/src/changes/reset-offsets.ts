@@ -20,7 +20,7 @@ export interface ResetSources {
    * `facts`.
    */
   readonly committedOffsets?: (groupId: string) => Promise<readonly GroupOffset[] | string | null>
-  /** Commits each offset that is still `from`, in a group without members. An error message, or null, for each. */
+  /** Commits each offset that still equals `from`, if the group is empty. Returns an error or null per offset. */
   readonly commitOffsets: (
     groupId: string,
     offsets: readonly (GroupOffset & { readonly from: number })[]
@@ -32,45 +32,45 @@ export type ResetResult = readonly OffsetReset[] | string | null
 
 export async function previewReset(
   sources: ResetSources,
-  { id, partition: only, target }: ResetPreviewRequest
+  { id, partition: filter, target }: ResetPreviewRequest
 ): Promise<ResetResult> {
-  const committed = await committedOffsets(sources, id)
-  if (committed === null || typeof committed === 'string') return committed
-  const selected = committed
-    .filter(({ topic, partition }) => only === null || (topic === only.topic && partition === only.partition))
+  const groupOffsets = await committedOffsets(sources, id)
+  if (groupOffsets === null || typeof groupOffsets === 'string') return groupOffsets
+  const selectedOffsets = groupOffsets
+    .filter(({ topic, partition }) => filter === null || (topic === filter.topic && partition === filter.partition))
     .toSorted((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
   const store = recordStoreOf(sources.logs)
   const timeMs = target.kind === 'time' ? target.value : null
-  const planned = Array.from(
-    Map.groupBy(selected, ({ topic }) => topic),
+  const topicResets = Array.from(
+    Map.groupBy(selectedOffsets, ({ topic }) => topic),
     async ([topic, offsets]) => {
       const partitions = offsets.map(({ partition }) => partition)
       const logs = await store.offsets(topic, partitions, { timeMs }).catch((error: Error) => error)
-      return offsets.map((each, at) => resetOf(each, target, logs instanceof Error ? logs : (logs[at] ?? '')))
+      return offsets.map((each, index) => resetOf(each, target, logs instanceof Error ? logs : (logs[index] ?? '')))
     }
   )
-  return (await Promise.all(planned)).flat()
+  return (await Promise.all(topicResets)).flat()
 }
 
 /** An offset that has changed since the preview is not reset. */
 export async function resetOffsets(sources: ResetSources, { id, moves }: ResetRequest): Promise<ResetResult> {
-  const committed = await committedOffsets(sources, id)
-  if (committed === null || typeof committed === 'string') return committed
-  const current = new Map(committed.map(({ topic, partition, offset }) => [`${partition} ${topic}`, offset]))
+  const groupOffsets = await committedOffsets(sources, id)
+  if (groupOffsets === null || typeof groupOffsets === 'string') return groupOffsets
+  const currentOffsets = new Map(groupOffsets.map(({ topic, partition, offset }) => [`${partition} ${topic}`, offset]))
   const problemOf = ({ topic, partition, from }: ResetRequest['moves'][number]): string | null => {
-    const offset = current.get(`${partition} ${topic}`)
+    const offset = currentOffsets.get(`${partition} ${topic}`)
     if (offset === undefined) return 'The group no longer has an offset for this partition.'
     return offset === from ? null : `The committed offset is now ${offset}: preview the reset again.`
   }
-  const checked = moves.map(move => ({ ...move, problem: problemOf(move) }))
-  const possible = checked.filter(({ problem }) => problem === null)
-  if (possible.length === 0) return checked
+  const resets = moves.map(move => ({ ...move, problem: problemOf(move) }))
+  const validResets = resets.filter(({ problem }) => problem === null)
+  if (validResets.length === 0) return resets
   const problems = await sources.commitOffsets(
     id,
-    possible.map(({ topic, partition, from, to }) => ({ topic, partition, from, offset: to }))
+    validResets.map(({ topic, partition, from, to }) => ({ topic, partition, from, offset: to }))
   )
-  const results = new Map(possible.map((move, index) => [move, problems[index] ?? null]))
-  return checked.map(move => ({ ...move, problem: results.get(move) ?? move.problem }))
+  const results = new Map(validResets.map((move, index) => [move, problems[index] ?? null]))
+  return resets.map(move => ({ ...move, problem: results.get(move) ?? move.problem }))
 }
 
 async function committedOffsets(sources: ResetSources, id: string): Promise<readonly GroupOffset[] | string | null> {
@@ -90,8 +90,8 @@ function resetOf(
   if (log instanceof Error) return { ...move, to: offset, problem: log.message }
   if (typeof log === 'string') return { ...move, to: offset, problem: `The partition is unavailable: ${log}.` }
   const offsets = { start: log.logStartOffset, end: log.highWatermark, atTimestamp: log.timestampOffset ?? -1 }
-  const resolved = resolveOffsetTarget(offsetTargetOf(target), { ...offsets, committed: offset })
-  return { ...move, to: resolved.offset, problem: null }
+  const resolution = resolveOffsetTarget(offsetTargetOf(target), { ...offsets, committed: offset })
+  return { ...move, to: resolution.offset, problem: null }
 }
 
 function offsetTargetOf(target: Target): OffsetTarget {
@@ -112,8 +112,8 @@ export function readPreviewRequest(text: string): ResetPreviewRequest | null {
 export function readResetRequest(text: string): ResetRequest | null {
   const { id, moves } = parseJsonObject<ResetRequest>(text)
   if (typeof id !== 'string' || !Array.isArray(moves)) return null
-  const all = moves as readonly (Partial<OffsetReset> | null)[]
-  const areValid = all.every(
+  const entries = moves as readonly (Partial<OffsetReset> | null)[]
+  const areValid = entries.every(
     move => isPartition(move) && isNonNegativeInteger(move?.from) && isNonNegativeInteger(move?.to)
   )
   return areValid ? { id, moves } : null

@@ -24,40 +24,40 @@ export interface ChangeSources extends ResetSources, ChangeAudit {
   readonly abortTransaction: (target: AbortTarget) => Promise<string | null>
 }
 
-const DATA = '/console/api/'
+const API_PREFIX = '/console/api/'
 
 /** The handlers, keyed by HTTP method and route name. */
 export function changeHandlers(sources: ChangeSources): readonly (readonly [string, Handler])[] {
   return [
-    offsets('plan-moves', readPreviewRequest, request => previewReset(sources, request)),
-    offsets('move-offsets', readResetRequest, async (request, caller) => {
-      const moves = await resetOffsets(sources, request)
-      if (moves === null || typeof moves === 'string') return moves
-      for (const move of moves) if (move.problem === null) auditReset(sources, caller, request, move)
-      return moves
+    resetRoute('plan-moves', readPreviewRequest, request => previewReset(sources, request)),
+    resetRoute('move-offsets', readResetRequest, async (request, caller) => {
+      const resets = await resetOffsets(sources, request)
+      if (resets === null || typeof resets === 'string') return resets
+      for (const reset of resets) if (reset.problem === null) auditReset(sources, caller, request, reset)
+      return resets
     }),
     ['POST abort', forTrusted(({ body, caller }) => abort(sources, caller, readAbortTarget(body)))]
   ]
 }
 
-function offsets<T>(
+function resetRoute<T>(
   name: string,
   read: (body: string) => T | null,
   run: (request: T, caller: Caller) => Promise<ResetResult>
 ): [string, Handler] {
-  const route = `${DATA}${name}`
+  const route = `${API_PREFIX}${name}`
   const handler: Handler = async ({ body, caller }) => {
     const request = read(body)
     if (request === null) return errorResponse(route, 400, 'The request body is not a valid offset reset.')
-    const moves = await run(request, caller)
-    if (typeof moves === 'string') return errorResponse(route, 503, moves)
-    return moves === null ? errorResponse(route, 404, 'There is no such group.') : json(route, moves)
+    const resets = await run(request, caller)
+    if (typeof resets === 'string') return errorResponse(route, 503, resets)
+    return resets === null ? errorResponse(route, 404, 'There is no such group.') : json(route, resets)
   }
   return [`POST ${name}`, forTrusted(handler)]
 }
 
-function auditReset({ changed }: ChangeAudit, caller: Caller, { id }: ResetRequest, move: OffsetReset): void {
-  const { topic, partition, from, to } = move
+function auditReset({ changed }: ChangeAudit, caller: Caller, { id }: ResetRequest, reset: OffsetReset): void {
+  const { topic, partition, from, to } = reset
   changed('offset moved', caller, { group: id, topic, partition, from, to })
 }
 
@@ -66,7 +66,7 @@ async function abort(
   caller: Caller,
   target: AbortTarget | null
 ): Promise<ConsoleResponse> {
-  const route = `${DATA}abort`
+  const route = `${API_PREFIX}abort`
   if (target === null) return errorResponse(route, 400, 'The request body does not identify a transaction.')
   const problem = await abortTransaction(target)
   if (problem !== null) return errorResponse(route, 409, problem)

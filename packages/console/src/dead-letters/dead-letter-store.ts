@@ -1,10 +1,10 @@
-// What a dead-letter redrive needs of a cluster. The console and the CLI each implement it with their caller's ACLs.
+// The cluster operations of a dead-letter redrive. The console and the CLI implement them with the caller's ACLs.
 import { type Visit, visitBatches } from '../records/batches.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import { unavailableText } from '../records/redrive-target.ts'
 
 export interface TopicIdentity {
-  /** Null: topics have no ids. */
+  /** The topic id, or null if the store does not support topic ids. */
   readonly id: string | null
   readonly partitionCount: number
 }
@@ -14,17 +14,17 @@ export interface DeadLetterStore extends Pick<RecordStore, 'offsets' | 'read' | 
   describe(topic: string, operations: readonly ('READ' | 'WRITE')[]): Promise<TopicIdentity>
 }
 
-/** Visits the records of one read, and returns the offset of the next one. Throws an error for the user. */
+/** Visits the records of one read, and returns the next offset to read. Throws a user-facing error. */
 export async function visitNext(
   store: DeadLetterStore,
   { topic, partition }: { readonly topic: string; readonly partition: number },
   visit: Omit<Visit, 'onUndecodable'>
 ): Promise<number> {
-  const unreadable = (reason: string): never => {
+  const throwUnreadable = (reason: string): never => {
     throw new Error(unavailableText(topic, [{ partition, reason }]))
   }
   const { fromOffset, kind } = visit
   const read = await store.read({ topic, partition, fromOffset, isReadCommitted: kind === 'committed' })
-  const next = typeof read === 'string' ? read : visitBatches(read, { ...visit, onUndecodable: unreadable })
-  return typeof next === 'string' ? unreadable(next) : next
+  const next = typeof read === 'string' ? read : visitBatches(read, { ...visit, onUndecodable: throwUnreadable })
+  return typeof next === 'string' ? throwUnreadable(next) : next
 }

@@ -57,7 +57,7 @@ export class DeadLettersApi {
   }
 }
 
-/** A string is an error message. */
+/** Returns the parsed request, or an error message. */
 function readRequest(parameters: URLSearchParams, ends: DeadLetterReport['ends'] | null): DeadLetterRedrive | string {
   const query = readQuery(parameters)
   if (typeof query === 'string') return query

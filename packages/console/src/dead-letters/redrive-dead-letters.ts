@@ -17,7 +17,7 @@ const STEP_BYTES_MAX = 4 * 1024 * 1024
 /** The maximum number of redriven job ids in memory. */
 const JOBS_MAX = 500_000
 const SOURCE_TOPICS_MAX = 100
-/** Beyond this many rows, a report counts further reasons together. */
+/** Once a report has this many rows, further reasons are aggregated under `OTHER_REASONS`. */
 const ROWS_MAX = 100
 
 const NOT_A_LETTER = 'The record has no __dlq.errors.* headers that name a job in another topic.'
@@ -25,20 +25,20 @@ const OTHER_REASONS = 'There are further reasons. Select fewer letters to see th
 
 export interface DeadLetterRedrive {
   readonly query: Pick<RecordQuery, 'topic' | 'partition' | 'start' | 'find' | 'place'>
-  /** The first letter that is not selected. Null: the selection ends with the topic. */
+  /** The exclusive end of the selection. Null means the end of the topic. */
   readonly until: Position | null
   /** The end offsets from a dry run's report, which limit the redrive; null for no limit. */
   readonly ends: DeadLetterReport['ends'] | null
-  /** Null: letters of any group. */
+  /** Selects only this share group's dead letters. Null selects all groups. */
   readonly group: string | null
-  /** Null: letters of any source topic. */
+  /** Selects only the dead letters from this source topic. Null selects all topics. */
   readonly sourceTopic: string | null
   readonly includesUnverified: boolean
   readonly isDryRun: boolean
 }
 
 /**
- * Yields the progress, and at last the result. A problem with a source topic is part of the result, because any
+ * Yields the progress, and finally the result. A problem with a source topic is part of the result, because any
  * producer of the dead-letter topic can name one. Other errors are thrown, after a report with the exact counts.
  * `onEnd` gets those counts however the run ends.
  */
@@ -76,12 +76,12 @@ async function selectedRanges({ query, until, ends }: DeadLetterRedrive, store: 
   const { topic } = query
   const partitions = partitionsOf(query, (await store.describe(topic, ['READ'])).partitionCount)
   const ranges = await rangesOf(query, partitions, store)
-  const later = until === null ? [] : await rangesOf({ topic, start: until }, partitions, store)
-  const firstExcluded = new Map(later.map(([partition, next]) => [partition, next]))
-  const previewed = ends === null ? null : new Map(ends)
-  return ranges.flatMap(([partition, next, stable]): Range[] => {
-    const previewEnd = previewed === null ? stable : (previewed.get(partition) ?? 0)
-    const end = Math.min(stable, previewEnd, firstExcluded.get(partition) ?? stable)
+  const excludedRanges = until === null ? [] : await rangesOf({ topic, start: until }, partitions, store)
+  const firstExcluded = new Map(excludedRanges.map(([partition, next]) => [partition, next]))
+  const previewEnds = ends === null ? null : new Map(ends)
+  return ranges.flatMap(([partition, next, stableOffset]): Range[] => {
+    const previewEnd = previewEnds === null ? stableOffset : (previewEnds.get(partition) ?? 0)
+    const end = Math.min(stableOffset, previewEnd, firstExcluded.get(partition) ?? stableOffset)
     return next < end ? [[partition, next, end]] : []
   })
 }
@@ -95,11 +95,11 @@ class Run {
   readonly #request: DeadLetterRedrive
   readonly #store: DeadLetterStore
   readonly #plan: Plan
-  /** A string says why the topic cannot be used. */
+  /** The source topics by name, each with its identity or an error message. */
   readonly #topics = new Map<string, TopicIdentity | string>()
   readonly #sources = new Map<string, SourcePartition>()
   readonly #counts = new Map<string, LetterCount>()
-  #done = 0
+  #scannedOffsets = 0
 
   constructor(request: DeadLetterRedrive, store: DeadLetterStore, plan: Plan) {
     this.#request = request
@@ -110,7 +110,7 @@ class Run {
   report(isAll: boolean): DeadLetterReport {
     const { ranges } = this.#plan
     const ends = ranges.map(([partition, , end]) => [partition, end] as const)
-    return { letters: [...this.#counts.values()], done: this.#done, total: sizeOf(ranges), ends, isAll }
+    return { letters: [...this.#counts.values()], done: this.#scannedOffsets, total: sizeOf(ranges), ends, isAll }
   }
 
   /** Yields between reads. */
@@ -118,12 +118,15 @@ class Run {
     for (const [partition, first, end] of this.#plan.ranges) {
       for (let offset = first; offset < end; ) {
         const { letters, nextOffset } = await this.#read([partition, offset, end])
-        for (const [key, own] of Map.groupBy(letters, ({ origin }) => `${origin.topic}-${origin.partition}`)) {
-          const source = this.#sources.get(key) ?? (await this.#open(key, own[0] as Letter))
-          if (typeof source !== 'string') yield* source.redrive(own)
-          else for (const letter of own) this.#count(letter.origin.topic, letter, 'failed', source)
+        for (const [key, sourceLetters] of Map.groupBy(
+          letters,
+          ({ origin }) => `${origin.topic}-${origin.partition}`
+        )) {
+          const source = this.#sources.get(key) ?? (await this.#open(key, sourceLetters[0] as Letter))
+          if (typeof source !== 'string') yield* source.redrive(sourceLetters)
+          else for (const letter of sourceLetters) this.#count(letter.origin.topic, letter, 'failed', source)
         }
-        this.#done += nextOffset - offset
+        this.#scannedOffsets += nextOffset - offset
         offset = nextOffset
         if (offset < end && [...this.#sources.values()].reduce((sum, { size }) => sum + size, 0) > JOBS_MAX)
           throw new Error(`A redrive tracks at most ${JOBS_MAX} jobs. Select a shorter range of letters.`)
@@ -152,41 +155,43 @@ class Run {
     return { letters, nextOffset: await visitNext(this.#store, { topic, partition }, visit) }
   }
 
-  /** A string says why the partition cannot be used. */
+  /** Opens a dead letter's source partition, or returns an error message. */
   async #open(key: string, { origin: { topic, partition } }: Letter): Promise<SourcePartition | string> {
-    const found = this.#topics.get(topic) ?? (await this.#describe(topic))
-    if (typeof found === 'string') return found
-    if (partition >= found.partitionCount) return `${topic} has only the partitions 0 to ${found.partitionCount - 1}.`
+    const identity = this.#topics.get(topic) ?? (await this.#describe(topic))
+    if (typeof identity === 'string') return identity
+    if (partition >= identity.partitionCount)
+      return `${topic} has only the partitions 0 to ${identity.partitionCount - 1}.`
     const options = {
       store: this.#store,
       producerId: this.#plan.producerId,
       includesUnverified: this.#request.includesUnverified,
       settle: this.#count.bind(this, topic)
     }
-    const source = new SourcePartition(options, { topic, topicId: found.id, partition })
+    const source = new SourcePartition(options, { topic, topicId: identity.id, partition })
     this.#sources.set(key, source)
     return source
   }
 
-  /** Reading is needed to find the jobs that were redriven before. */
+  /** Requires READ as well as WRITE, because the source topic is scanned for jobs that were already redriven. */
   async #describe(topic: string): Promise<TopicIdentity | string> {
     if (this.#topics.size === SOURCE_TOPICS_MAX)
       throw new Error(
         `The letters name more than ${SOURCE_TOPICS_MAX} source topics. Select a group or a source topic.`
       )
-    const found = await this.#store.describe(topic, ['READ', 'WRITE']).catch((error: Error) => error.message)
-    this.#topics.set(topic, found)
-    return found
+    const identity = await this.#store.describe(topic, ['READ', 'WRITE']).catch((error: Error) => error.message)
+    this.#topics.set(topic, identity)
+    return identity
   }
 
   #count(
     topic: string | null,
     { partition, offset }: RecordPosition,
     outcome: LetterOutcome,
-    why: string | null
+    cause: string | null
   ): void {
     const keyOf = (reason: string | null): string => `${topic} ${outcome} ${reason}`
-    const reason = why === null || this.#counts.size < ROWS_MAX || this.#counts.has(keyOf(why)) ? why : OTHER_REASONS
+    const reason =
+      cause === null || this.#counts.size < ROWS_MAX || this.#counts.has(keyOf(cause)) ? cause : OTHER_REASONS
     const { count = 0, example = { partition, offset } } = this.#counts.get(keyOf(reason)) ?? {}
     this.#counts.set(keyOf(reason), { topic, outcome, reason, count: count + 1, example })
   }

@@ -21,12 +21,12 @@ export type JobId = string
 export class RedrivenJobs {
   readonly #store: DeadLetterStore
   readonly #source: SourceName
-  readonly #found = new Set<JobId>()
+  readonly #otherRunJobs = new Set<JobId>()
   /** The jobs of this run that the scan has not reached yet. */
-  readonly #unseen = new Set<JobId>()
+  readonly #unscannedSentJobs = new Set<JobId>()
   /** The jobs of this run that the scan has reached. */
-  readonly #seen = new Set<JobId>()
-  #scanned: { from: number; until: number } | null = null
+  readonly #scannedSentJobs = new Set<JobId>()
+  #scannedRange: { from: number; until: number } | null = null
 
   constructor(store: DeadLetterStore, source: SourceName) {
     this.#store = store
@@ -34,7 +34,7 @@ export class RedrivenJobs {
   }
 
   get size(): number {
-    return this.#found.size + this.#unseen.size + this.#seen.size
+    return this.#otherRunJobs.size + this.#unscannedSentJobs.size + this.#scannedSentJobs.size
   }
 
   isRecreated({ topicId }: DeadLetterOrigin): boolean {
@@ -51,49 +51,49 @@ export class RedrivenJobs {
   }
 
   has(id: JobId): boolean {
-    return this.#found.has(id) || this.#unseen.has(id) || this.#seen.has(id)
+    return this.#otherRunJobs.has(id) || this.#unscannedSentJobs.has(id) || this.#scannedSentJobs.has(id)
   }
 
   /** Records a job that this run has sent. */
   add(id: JobId): void {
-    this.#unseen.add(id)
+    this.#unscannedSentJobs.add(id)
   }
 
   /** Reads the parts of [from, until) that earlier calls have not, and yields after each read. */
   async *scan(from: number, until: number): AsyncGenerator<void, void> {
-    const scanned = this.#scanned ?? { from, until: from }
-    yield* this.#read(from, scanned.from)
-    yield* this.#read(scanned.until, until)
-    this.#scanned = { from: Math.min(from, scanned.from), until: Math.max(until, scanned.until) }
+    const range = this.#scannedRange ?? { from, until: from }
+    yield* this.#read(from, range.from)
+    yield* this.#read(range.until, until)
+    this.#scannedRange = { from: Math.min(from, range.from), until: Math.max(until, range.until) }
   }
 
   async *#read(fromOffset: number, untilOffset: number): AsyncGenerator<void, void> {
     // Not read_committed: an open transaction would hide the jobs that follow it.
-    const visit = { untilOffset, find: ORIGIN_HEADER, kind: 'all', onRecord: this.#note.bind(this) } as const
+    const visit = { untilOffset, find: ORIGIN_HEADER, kind: 'all', onRecord: this.#trackRecord.bind(this) } as const
     for (let next = fromOffset; next < untilOffset; ) {
       next = await visitNext(this.#store, this.#source, { ...visit, fromOffset: next })
       yield
     }
   }
 
-  #note(record: RecordView): boolean {
+  #trackRecord(record: RecordView): boolean {
     const id = this.#originalOf(record)
     if (id === null) return true
-    if (this.#seen.has(id))
+    if (this.#scannedSentJobs.has(id))
       throw new Error('Another redrive is sending the same jobs, and some were sent twice. Let it finish, then retry.')
-    const jobs = this.#unseen.delete(id) ? this.#seen : this.#found
+    const jobs = this.#unscannedSentJobs.delete(id) ? this.#scannedSentJobs : this.#otherRunJobs
     jobs.add(id)
     return true
   }
 
-  /** The console's redrive of plain records names the letter instead, but keeps its headers. */
+  /** A copy made by the plain record redrive has the dead letter as its origin, so its DLQ headers are read instead. */
   #originalOf({ headers }: RecordView): JobId | null {
     const text = headers.findLast(({ key }) => key === ORIGIN_HEADER)?.value?.toString()
     if (text === undefined) return null
     const prefix = this.originOf('')
     if (text.startsWith(prefix)) return text.slice(prefix.length)
     const origin = readDeadLetterOrigin(headers)
-    const isHere = origin?.topic === this.#source.topic && origin.partition === this.#source.partition
-    return isHere ? this.idOf(origin) : null
+    const isSamePartition = origin?.topic === this.#source.topic && origin.partition === this.#source.partition
+    return isSamePartition ? this.idOf(origin) : null
   }
 }

@@ -2,9 +2,9 @@
 import type { RecordPosition } from '../records/record-json.ts'
 
 /**
- * `sent`: in a dry run, would be sent. `redriven`: the source topic has the job again already. `unverified`: the source
- * topic has deleted the records that would show that. `gone`: neither the letter nor the source topic has the job.
- * `invalid`: the record is not a dead letter.
+ * `sent`: in a dry run, would be sent. `redriven`: the job was already redriven. `unverified`: the source topic has
+ * deleted the records that would show that. `gone`: neither the letter nor the source topic has the job. `invalid`: the
+ * record is not a dead letter.
  */
 export type LetterOutcome = 'sent' | 'redriven' | 'unverified' | 'gone' | 'failed' | 'invalid'
 

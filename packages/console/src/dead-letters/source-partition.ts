@@ -20,7 +20,7 @@ const TOPIC_ID = /^[\w-]{1,36}$/
 
 export interface Letter extends RecordPosition {
   readonly origin: DeadLetterOrigin
-  /** Null: the letter only names its job, as it does without errors.deadletterqueue.copy.record.enable. */
+  /** The dead letter's copy of the job. Null without errors.deadletterqueue.copy.record.enable. */
   readonly job: NewRecord | null
 }
 
@@ -42,10 +42,11 @@ function redrivenJob({ key, value, headers }: NewRecord, original: string): NewR
   return { key, value, headers: [...jobHeaders, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
 }
 
-const NO_COPY = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
-const DELETED = `The letter has no copy of its job, and the source topic has no committed record there. ${NO_COPY}`
-const RECREATED = `The letter has no copy of its job, and the source topic has been recreated. ${NO_COPY}`
-const UNVERIFIED = 'The source topic has deleted the records that would show whether the job was redriven before.'
+const HINT = 'Set errors.deadletterqueue.copy.record.enable on the group to keep future jobs.'
+const DELETED_REASON = `The letter has no copy of its job, and the source topic has no committed record there. ${HINT}`
+const RECREATED_REASON = `The letter has no copy of its job, and the source topic has been recreated. ${HINT}`
+const UNVERIFIED_REASON =
+  'The source topic has deleted the records that would show whether the job was redriven before.'
 
 export interface SourceOptions {
   readonly store: DeadLetterStore
@@ -60,9 +61,9 @@ type Job = Copy & { readonly letter: Letter }
 export class SourcePartition {
   readonly #options: SourceOptions
   readonly #name: SourceName
-  readonly #redriven: RedrivenJobs
+  readonly #redrivenJobs: RedrivenJobs
   readonly #writer: CopyWriter | null
-  readonly #unsettled = new Set<Letter>()
+  readonly #pendingLetters = new Set<Letter>()
   /** After a failure no later job is sent, so that the next run keeps the order. */
   #failure: string | null = null
 
@@ -70,41 +71,41 @@ export class SourcePartition {
     const { store, producerId } = options
     this.#options = options
     this.#name = name
-    this.#redriven = new RedrivenJobs(store, name)
+    this.#redrivenJobs = new RedrivenJobs(store, name)
     this.#writer = producerId === null ? null : new CopyWriter(store, name.topic, { producerId, sequences: [] })
   }
 
   /** The number of job ids in memory. */
   get size(): number {
-    return this.#redriven.size
+    return this.#redrivenJobs.size
   }
 
   /** Reports an outcome for every dead letter. Yields between reads. */
   async *redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
-    for (const letter of letters) this.#unsettled.add(letter)
+    for (const letter of letters) this.#pendingLetters.add(letter)
     try {
       if (this.#failure === null) yield* this.#redrive(letters.toSorted((a, b) => a.origin.offset - b.origin.offset))
     } catch (error) {
       this.#failure = (error as Error).message
     }
-    for (const letter of this.#unsettled) this.#settle(letter, 'failed', this.#failure)
+    for (const letter of this.#pendingLetters) this.#settle(letter, 'failed', this.#failure)
   }
 
   async *#redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
     const { store } = this.#options
     const { topic, partition } = this.#name
-    const found = await store.offsets(topic, [partition])
-    throwIfUnavailable(topic, [partition], found)
-    const log = found[0] as PartitionOffsets
-    const starts = letters.map(letter =>
+    const results = await store.offsets(topic, [partition])
+    throwIfUnavailable(topic, [partition], results)
+    const log = results[0] as PartitionOffsets
+    const scanStarts = letters.map(letter =>
       this.#isRetained(letter, log) ? letter.origin.offset + 1 : log.logStartOffset
     )
-    yield* this.#redriven.scan(Math.min(...starts), log.highWatermark)
-    const selected = letters.filter(letter => this.#isSelected(letter, log))
-    const offsets = new Set(selected.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
+    yield* this.#redrivenJobs.scan(Math.min(...scanStarts), log.highWatermark)
+    const lettersToSend = letters.filter(letter => this.#isSelected(letter, log))
+    const offsets = new Set(lettersToSend.flatMap(({ job, origin }) => (job === null ? [origin.offset] : [])))
     let originals = { records: new Map<number, NewRecord>(), until: 0 }
     let jobs: Job[] = []
-    for (const letter of selected) {
+    for (const letter of lettersToSend) {
       const { offset } = letter.origin
       if (letter.job === null && offset >= originals.until) {
         // Sending first keeps only one read in memory.
@@ -114,7 +115,7 @@ export class SourcePartition {
         yield
       }
       const record = letter.job ?? originals.records.get(offset)
-      if (record === undefined) this.#settle(letter, 'gone', DELETED)
+      if (record === undefined) this.#settle(letter, 'gone', DELETED_REASON)
       else jobs.push(this.#jobOf(letter, record))
     }
     await this.#send(jobs)
@@ -123,17 +124,18 @@ export class SourcePartition {
   /** Whether the log has everything from the job's offset on. */
   #isRetained({ origin }: Letter, log: PartitionOffsets): boolean {
     const isInLog = origin.offset >= log.logStartOffset && origin.offset < log.highWatermark
-    return isInLog && !this.#redriven.isRecreated(origin)
+    return isInLog && !this.#redrivenJobs.isRecreated(origin)
   }
 
   /** Whether the job must be sent. If not, reports the dead letter's outcome. */
   #isSelected(letter: Letter, log: PartitionOffsets): boolean {
     const { origin, job } = letter
-    if (this.#redriven.has(this.#redriven.idOf(origin))) this.#settle(letter, 'redriven', null)
+    if (this.#redrivenJobs.has(this.#redrivenJobs.idOf(origin))) this.#settle(letter, 'redriven', null)
     else if (this.#isRetained(letter, log)) return true
-    else if (job === null) this.#settle(letter, 'gone', this.#redriven.isRecreated(origin) ? RECREATED : DELETED)
+    else if (job === null)
+      this.#settle(letter, 'gone', this.#redrivenJobs.isRecreated(origin) ? RECREATED_REASON : DELETED_REASON)
     else if (this.#options.includesUnverified) return true
-    else this.#settle(letter, 'unverified', UNVERIFIED)
+    else this.#settle(letter, 'unverified', UNVERIFIED_REASON)
     return false
   }
 
@@ -159,27 +161,27 @@ export class SourcePartition {
   }
 
   #jobOf(letter: Letter, original: NewRecord): Job {
-    const record = redrivenJob(original, this.#redriven.originOf(this.#redriven.idOf(letter.origin)))
+    const record = redrivenJob(original, this.#redrivenJobs.originOf(this.#redrivenJobs.idOf(letter.origin)))
     const { partition, offset } = letter
     return { letter, partition, offset, target: this.#name.partition, record, bytes: bytesOf(record) }
   }
 
-  /** A job has several letters if its write was repeated, or if several groups gave up on it. It is sent once. */
+  /** Sends each job once, even if a retried write or several groups produced multiple dead letters for it. */
   async #send(jobs: readonly Job[]): Promise<void> {
-    const idOf = ({ letter }: Job): string => this.#redriven.idOf(letter.origin)
+    const idOf = ({ letter }: Job): string => this.#redrivenJobs.idOf(letter.origin)
     const byId = Map.groupBy(jobs, idOf)
     const settle = (job: Job, outcome: LetterOutcome, reason: string | null): void => {
-      for (const [at, { letter }] of (byId.get(idOf(job)) ?? []).entries())
-        this.#settle(letter, at > 0 && outcome === 'sent' ? 'redriven' : outcome, reason)
+      for (const [index, { letter }] of (byId.get(idOf(job)) ?? []).entries())
+        this.#settle(letter, index > 0 && outcome === 'sent' ? 'redriven' : outcome, reason)
     }
-    let pending = [...byId.values()].map(([first]) => first as Job)
-    for (const job of pending.filter(each => this.#redriven.has(idOf(each)))) settle(job, 'redriven', null)
-    pending = pending.filter(each => !this.#redriven.has(idOf(each)))
-    while (pending.length > 0) {
-      const [failure] = (await this.#writer?.write(pending)) ?? []
-      const sentCount = failure === undefined ? pending.length : pending.indexOf(failure.copies[0] as Job)
-      for (const job of pending.slice(0, sentCount)) {
-        this.#redriven.add(idOf(job))
+    let pendingJobs = [...byId.values()].map(([first]) => first as Job)
+    for (const job of pendingJobs.filter(each => this.#redrivenJobs.has(idOf(each)))) settle(job, 'redriven', null)
+    pendingJobs = pendingJobs.filter(each => !this.#redrivenJobs.has(idOf(each)))
+    while (pendingJobs.length > 0) {
+      const [failure] = (await this.#writer?.write(pendingJobs)) ?? []
+      const sentCount = failure === undefined ? pendingJobs.length : pendingJobs.indexOf(failure.copies[0] as Job)
+      for (const job of pendingJobs.slice(0, sentCount)) {
+        this.#redrivenJobs.add(idOf(job))
         settle(job, 'sent', null)
       }
       if (failure === undefined) return
@@ -187,13 +189,13 @@ export class SourcePartition {
       const result = failure.kind === 'unconfirmed' ? 'is not confirmed' : 'failed'
       const problem = `The write to partition ${partition} of ${topic} ${result}: ${failure.reason}.`
       if (failure.kind !== 'invalid') throw new Error(`${problem} Repeat the redrive once the partition is available.`)
-      settle(pending[sentCount] as Job, 'failed', `${problem} Change the topic's settings to accept the job.`)
-      pending = pending.slice(sentCount + 1)
+      settle(pendingJobs[sentCount] as Job, 'failed', `${problem} Change the topic's settings to accept the job.`)
+      pendingJobs = pendingJobs.slice(sentCount + 1)
     }
   }
 
   #settle(letter: Letter, outcome: LetterOutcome, reason: string | null): void {
-    this.#unsettled.delete(letter)
+    this.#pendingLetters.delete(letter)
     this.#options.settle(letter, outcome, reason)
   }
 }

@@ -27,7 +27,7 @@ export interface Visit {
   readonly find: string
   readonly kind: Visibility
   /** The record's bytes are valid only during the call. False: stop after this record. */
-  readonly onRecord: (record: RecordView, fate: TransactionStatus | null) => boolean
+  readonly onRecord: (record: RecordView, status: TransactionStatus | null) => boolean
   /** The scan continues with the next batch unless this throws. */
   readonly onUndecodable: (problem: string) => void
 }
@@ -40,16 +40,16 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
   // Retention may have moved the log start into a batch.
   const firstOffset = Math.max(fromOffset, read.logStartOffset)
   let stoppedAt: number | null = null
-  walkBatches(buffer, (at, sizeBytes) => {
-    const batch = buffer.subarray(at, at + sizeBytes)
+  walkBatches(buffer, (position, sizeBytes) => {
+    const batch = buffer.subarray(position, position + sizeBytes)
     if (readBaseOffset(batch, 0) >= untilOffset) return false
     if (!canMatch(batch, readCodec(batch, 0) !== 'none', find)) return true
-    const fate = transactionStatusOf(batch, read.uncommitted)
-    if (!isShown(fate, kind)) return true
+    const status = transactionStatusOf(batch, read.uncommitted)
+    if (!isVisible(status, kind)) return true
     decode(batch, visit.onUndecodable, record => {
       if (record.offset < firstOffset) return true
       if (record.offset >= untilOffset) return false
-      if (!visit.onRecord(record, fate)) stoppedAt = record.offset + 1
+      if (!visit.onRecord(record, status)) stoppedAt = record.offset + 1
       return stoppedAt === null
     })
     return stoppedAt === null
@@ -63,19 +63,19 @@ function transactionStatusOf(batch: Buffer, uncommitted: readonly UncommittedTra
   if (!isTransactional(batch, 0)) return null
   const producerId = readProducerId(batch, 0)
   const offset = readBaseOffset(batch, 0)
-  const found = uncommitted.find(
+  const transaction = uncommitted.find(
     each =>
       each.producerId === producerId &&
       each.firstOffset <= offset &&
       (each.abortedAt === null || offset < each.abortedAt)
   )
-  if (found === undefined) return null
-  return found.abortedAt === null ? 'open' : 'aborted'
+  if (transaction === undefined) return null
+  return transaction.abortedAt === null ? 'open' : 'aborted'
 }
 
-function isShown(fate: TransactionStatus | null, kind: Visibility): boolean {
-  if (fate === null) return true
-  return fate === 'marker' ? kind === 'markers' : kind !== 'committed'
+function isVisible(status: TransactionStatus | null, kind: Visibility): boolean {
+  if (status === null) return true
+  return status === 'marker' ? kind === 'markers' : kind !== 'committed'
 }
 
 function decode(batch: Buffer, onUndecodable: Visit['onUndecodable'], visit: (record: RecordView) => boolean): void {

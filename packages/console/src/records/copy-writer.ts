@@ -63,14 +63,14 @@ export class CopyWriter {
         continue
       }
       if (result.kind !== 'invalid' || copies.length === 1) return { ...result, copies }
-      // Single records fit a small max.message.bytes, and identify an invalid record.
+      // Retry one record per batch, to fit a small max.message.bytes and to identify an invalid record.
       const failure = await this.#writeBatches(copies.map(copy => [copy]))
       if (failure !== null) return failure
     }
     return null
   }
 
-  /** A record may have fit its own topic only because its producer compressed it. */
+  /** Retries an oversized record with compression, because it may have been compressed in its source topic. */
   async #append(request: AppendRequest): Promise<AppendResult> {
     const result = await this.#store.append(request)
     const isTooLarge = result.kind === 'invalid' && result.reason.includes('MESSAGE_TOO_LARGE')
@@ -86,16 +86,20 @@ export function bytesOf({ key, value, headers }: NewRecord): number {
 
 /** Copies the bytes of a record, which are otherwise views into its batch. */
 export function detached({ key, value, headers }: NewRecord): NewRecord {
-  const own = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
-  return { key: own(key), value: own(value), headers: headers.map(each => ({ key: each.key, value: own(each.value) })) }
+  const copyBytes = (bytes: Buffer | null): Buffer | null => bytes && Buffer.from(bytes)
+  return {
+    key: copyBytes(key),
+    value: copyBytes(value),
+    headers: headers.map(each => ({ key: each.key, value: copyBytes(each.value) }))
+  }
 }
 
 function batchesOf(copies: readonly Copy[]): WriteFailure['copies'][] {
   const batches: [Copy, ...Copy[]][] = []
   let bytes = 0
   for (const copy of copies) {
-    const last = batches.at(-1)
-    if (last !== undefined && bytes < BATCH_BYTES) last.push(copy)
+    const lastBatch = batches.at(-1)
+    if (lastBatch !== undefined && bytes < BATCH_BYTES) lastBatch.push(copy)
     else {
       batches.push([copy])
       bytes = 0

@@ -15,7 +15,7 @@ export interface Decoders {
 /** The magic byte and schema id that Confluent's serializers put before the data. */
 const SCHEMA_BYTES = 5
 const LONG_BYTES = 8
-const BINARY_SHOWN = 64
+const HEX_DUMP_BYTES = 64
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 const MSGPACK_CONTAINER = /^(8|9|dc|dd|de|df)/
 
@@ -23,34 +23,40 @@ const MSGPACK_CONTAINER = /^(8|9|dc|dd|de|df)/
 const DECODED_BYTES_MAX = 64 * 1024
 
 /** Text is truncated to `bytesMax`. */
-export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Decoders): Field | null {
+export function decodeField(bytes: Buffer | null, bytesMax: number, decoders: Decoders): Field | null {
   if (bytes === null) return null
   const isCut = bytes.length > bytesMax
-  const shown = isCut ? bytes.subarray(0, characterBoundary(bytes, bytesMax)) : bytes
+  const prefix = isCut ? bytes.subarray(0, characterBoundary(bytes, bytesMax)) : bytes
   const size = { bytes: bytes.length, isCut }
-  const text = asText(shown)
+  const text = asText(prefix)
   if (text !== null) return { kind: isJson(text) ? 'json' : 'text', text, ...size }
   const hasSchema = bytes.length > SCHEMA_BYTES && bytes[0] === 0
   const schema = hasSchema ? bytes.readUInt32BE(1) : 0
-  const isWhole = bytes.length <= Math.max(bytesMax, DECODED_BYTES_MAX)
-  const beginning = (json: string): Pick<Field, 'text' | 'bytes' | 'isCut'> => {
+  const isDecodable = bytes.length <= Math.max(bytesMax, DECODED_BYTES_MAX)
+  const truncate = (json: string): Pick<Field, 'text' | 'bytes' | 'isCut'> => {
     return { text: json.slice(0, bytesMax), bytes: bytes.length, isCut: json.length > bytesMax }
   }
-  const decoded = hasSchema && isWhole ? readers.withSchema(schema, bytes.subarray(SCHEMA_BYTES)) : null
-  if (decoded !== null) return { kind: 'json', schema, ...beginning(decoded) }
+  const schemaJson = hasSchema && isDecodable ? decoders.withSchema(schema, bytes.subarray(SCHEMA_BYTES)) : null
+  if (schemaJson !== null) return { kind: 'json', schema, ...truncate(schemaJson) }
   const number = asNumber(bytes)
   if (number !== null) return { kind: 'number', text: number, ...size }
   if (hasSchema && bytes.length !== LONG_BYTES) {
-    const inner = asText(shown.subarray(SCHEMA_BYTES))
-    if (inner !== null && isJson(inner)) return { kind: 'json', text: inner, schema, ...size }
-    const { schemaProblem } = readers
-    return { kind: 'binary', text: dump(bytes), schema, ...size, ...(schemaProblem !== undefined && { schemaProblem }) }
+    const payloadText = asText(prefix.subarray(SCHEMA_BYTES))
+    if (payloadText !== null && isJson(payloadText)) return { kind: 'json', text: payloadText, schema, ...size }
+    const { schemaProblem } = decoders
+    return {
+      kind: 'binary',
+      text: hexDump(bytes),
+      schema,
+      ...size,
+      ...(schemaProblem !== undefined && { schemaProblem })
+    }
   }
-  const unpacked = isWhole ? asMsgpack(bytes, readers.unpack) : null
-  if (unpacked !== null) return { kind: 'msgpack', ...beginning(unpacked) }
+  const msgpackJson = isDecodable ? asMsgpack(bytes, decoders.unpack) : null
+  if (msgpackJson !== null) return { kind: 'msgpack', ...truncate(msgpackJson) }
   // Probably a 64-bit id.
   if (bytes.length === LONG_BYTES) return { kind: 'number', text: String(bytes.readBigInt64BE(0)), ...size }
-  return { kind: 'binary', text: dump(bytes), ...size }
+  return { kind: 'binary', text: hexDump(bytes), ...size }
 }
 
 /** Text has no control characters except tabs and line breaks. */
@@ -69,33 +75,33 @@ function isJson(text: string): boolean {
 function asNumber(bytes: Buffer): string | null {
   if (bytes.length === 4) return String(bytes.readInt32BE(0))
   if (bytes.length !== LONG_BYTES) return null
-  const whole = bytes.readBigInt64BE(0)
-  const isSmall = whole > -(2n ** 53n) && whole < 2n ** 53n
+  const integer = bytes.readBigInt64BE(0)
+  const isSmall = integer > -(2n ** 53n) && integer < 2n ** 53n
   const double = bytes.readDoubleBE(0)
-  if (isSmall) return String(whole)
+  if (isSmall) return String(integer)
   return Math.abs(double) > 1e-9 && Math.abs(double) < 1e15 ? String(double) : null
 }
 
-/** Only maps and lists: nearly any byte is a number in MessagePack. */
+/** Decodes only maps and arrays, because nearly any byte is a valid MessagePack number. */
 function asMsgpack(bytes: Buffer, unpack: Decoders['unpack']): string | null {
   if (!MSGPACK_CONTAINER.test(bytes.subarray(0, 1).toString('hex'))) return null
   try {
-    return JSON.stringify(unpack(bytes), plain)
+    return JSON.stringify(unpack(bytes), jsonReplacer)
   } catch {
     return null
   }
 }
 
-function plain(_name: string, value: unknown): unknown {
+function jsonReplacer(_name: string, value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
   if (value instanceof Map) return Object.fromEntries(value)
   return value instanceof Uint8Array ? Buffer.from(value).toString('hex') : value
 }
 
-function dump(bytes: Buffer): string {
-  let shown = HEX[bytes[0] ?? 0] ?? ''
-  for (let at = 1; at < Math.min(BINARY_SHOWN, bytes.length); at++) shown += ` ${HEX[bytes[at] ?? 0]}`
-  return bytes.length > BINARY_SHOWN ? `${shown} …` : shown
+function hexDump(bytes: Buffer): string {
+  let hexText = HEX[bytes[0] ?? 0] ?? ''
+  for (let at = 1; at < Math.min(HEX_DUMP_BYTES, bytes.length); at++) hexText += ` ${HEX[bytes[at] ?? 0]}`
+  return bytes.length > HEX_DUMP_BYTES ? `${hexText} …` : hexText
 }
 
 /** At most `bytesMax`, without splitting a UTF-8 character. */

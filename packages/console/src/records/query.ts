@@ -37,7 +37,7 @@ export interface RecordQuery {
 
 const LIMIT_MAX = 1_000
 
-/** A string is an error message. */
+/** Returns the parsed query, or an error message. */
 export function readQuery(parameters: URLSearchParams): RecordQuery | string {
   const text = (name: string): string => parameters.get(name) ?? ''
   const partition = text('partition') === '' ? null : parseInteger(text('partition'))
@@ -67,7 +67,7 @@ export function positionText(position: Position): string {
   return position.kind === 'time' ? `time:${position.timeMs}` : position.kind
 }
 
-/** 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
+/** Parses 'newest', 'newest:0=12,1=40', 'cursor:0=12,1=40', 'cursor:0=12;oldest', or a position. */
 function startOf(text: string): Start | string {
   const [first = '', rest = 'end'] = text.split(';')
   const [kind = '', value = ''] = first.split(':')
@@ -77,7 +77,7 @@ function startOf(text: string): Start | string {
   return typeof others === 'string' ? others : { kind, at: offsetsOf(value), others }
 }
 
-/** 'oldest', 'end', 'offset:12', 'time:1700000000000'. */
+/** Parses 'oldest', 'end', 'offset:12' or 'time:1700000000000'. Returns an error message for an invalid number. */
 export function positionOf(text: string): Position | string {
   const [kind = '', value = ''] = text.split(':')
   if (kind === 'oldest' || kind === 'end') return { kind }
@@ -100,16 +100,16 @@ function parseInteger(text: string): number | undefined {
 export type Match = (record: RecordView) => boolean
 
 /** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
-export function matcher(find: string, place: SearchField): Match {
+export function matcher(find: string, searchField: SearchField): Match {
   if (find === '') return () => true
   const searchBytes = Buffer.from(find)
   const inKey: Match = ({ key }) => key?.includes(searchBytes) === true
   const inValue: Match = ({ value }) => value?.includes(searchBytes) === true
   const inHeaders: Match = ({ headers }) =>
     headers.some(({ key, value }) => key.includes(find) || value?.includes(searchBytes) === true)
-  if (place === 'key') return inKey
-  if (place === 'value') return inValue
-  if (place === 'headers') return inHeaders
+  if (searchField === 'key') return inKey
+  if (searchField === 'value') return inValue
+  if (searchField === 'headers') return inHeaders
   return record => inValue(record) || inKey(record) || inHeaders(record)
 }
 

@@ -18,7 +18,7 @@ export type TransactionStatus = 'open' | 'aborted' | 'marker'
 
 export interface PartitionProblem {
   readonly partition: number
-  /** A clause without a full stop. */
+  /** The reason, as a sentence fragment without a final period. */
   readonly reason: string
 }
 
@@ -48,7 +48,7 @@ export interface RecordJson {
   readonly key: Field | null
   readonly value: Field | null
   readonly headers: readonly { readonly name: string; readonly value: Field | null }[]
-  /** What the headers of a dead letter state. */
+  /** The origin of a dead letter, parsed from its headers. */
   readonly deadLetter?: {
     readonly topic: string
     readonly partition: number

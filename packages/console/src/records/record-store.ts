@@ -1,4 +1,4 @@
-// What the console needs of the cluster to read and write records. An unavailable partition is a result, not an
+// The interface through which the console can read and write records. An unavailable partition is a result, not an
 // exception: its reason is a string that continues "Partition 3 cannot be read: ". A denial by the ACLs is thrown.
 export interface NewRecord {
   readonly key: Buffer | null
@@ -46,7 +46,7 @@ export interface AppendRequest {
   readonly records: readonly NewRecord[]
   /** Null: the write is not idempotent, so it is not retried once it may have arrived. */
   readonly producer: { readonly producerId: number; readonly baseSequence: number } | null
-  /** Default: false. */
+  /** Whether to compress the batch. Default: false. */
   readonly isCompressed?: boolean
 }
 
@@ -86,8 +86,8 @@ export interface RecordStore {
     partitions: readonly number[],
     producerId: number
   ): Promise<readonly (ProducerPosition | null | string)[]>
-  /** Reads what the caller has written, with the permission to write. */
+  /** Reads back the caller's own writes. Requires only write permission. */
   readBack(topic: string, partition: number, fromOffset: number): Promise<Batches | string>
-  /** How long partitions remember an idle producer. */
+  /** How long a partition keeps the state of an idle producer. */
   producerExpirationMs(): number
 }

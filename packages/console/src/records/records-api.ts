@@ -30,9 +30,9 @@ import { CURSOR_PREFIX, readCursor } from './redrive-cursor.ts'
 import { type ScanSources, scan } from './scan.ts'
 
 const ROUTE = '/console/api/records'
-const LISTED_BYTES = 4 * 1024
-const WHOLE_BYTES = 1024 * 1024
-/** Below the admin port's limit for a stream. The page continues with the last cursor. */
+const LIST_FIELD_BYTES = 4 * 1024
+const FULL_FIELD_BYTES = 1024 * 1024
+/** The maximum response duration, below the admin port's stream limit. The page resumes from the last cursor. */
 const RESPONSE_MS_MAX = 240_000
 /** By default nginx buffers a response, which would hold back a live tail. */
 const STREAM_HEADERS = { 'X-Accel-Buffering': 'no' }
@@ -70,28 +70,28 @@ export class RecordsApi {
     const { from } = parseJsonObject<{ from: unknown }>(body)
     const query = readQuery(typeof from === 'string' ? withFrom(parameters, from) : parameters)
     if (typeof query === 'string') return errorResponse(ROUTE, 400, query)
-    const forbidden = this.#forbidden('READ', query.topic)
-    if (forbidden !== null) return forbidden
+    const denial = this.#denialOf('READ', query.topic)
+    if (denial !== null) return denial
     this.#host.recordsRead?.(caller, query.topic)
-    const bytesMax = parameters.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
+    const bytesMax = parameters.get('whole') === '1' ? FULL_FIELD_BYTES : LIST_FIELD_BYTES
     const schemas = await this.#host.schemas()
-    const readers: Decoders = {
+    const decoders: Decoders = {
       unpack: bytes => unpackr.unpack(bytes) as unknown,
       withSchema: (id, bytes) => schemas?.jsonOf(id, bytes) ?? null,
       schemaProblem: schemas?.problem
     }
-    const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, readers)
-    const keep = (record: RecordView, partition: number, fate: TransactionStatus | null): RecordJson =>
-      fate === 'marker' ? marker(record, partition) : { ...shown(record, partition, field), fate }
-    return this.#stream(() => scan(query, this.#store, this.#host, keep), signal)
+    const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, decoders)
+    const mapRecord = (record: RecordView, partition: number, fate: TransactionStatus | null): RecordJson =>
+      fate === 'marker' ? toMarkerJson(record, partition) : { ...toRecordJson(record, partition, field), fate }
+    return this.#stream(() => scan(query, this.#store, this.#host, mapRecord), signal)
   }
 
   redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleResponse {
     const request = readRedrive(query, parseJsonObject<RedriveBody>(body))
     if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const { topic } = request.query
-    const forbidden = this.#forbidden('READ', topic) ?? this.#forbidden('WRITE', request.to)
-    if (forbidden !== null) return forbidden
+    const denial = this.#denialOf('READ', topic) ?? this.#denialOf('WRITE', request.to)
+    if (denial !== null) return denial
     this.#host.recordsRead?.(caller, topic)
     const audit: OnFinished = (records, unconfirmed) => {
       const details = { from: topic, to: request.to, records, ...(unconfirmed > 0 && { unconfirmed }) }
@@ -101,18 +101,18 @@ export class RecordsApi {
   }
 
   async produce({ body, caller }: ConsoleRequest): Promise<ConsoleResponse> {
-    const produced = readProduced(body)
-    if (produced === null) return errorResponse(ROUTE, 400, 'The request body is not a valid record.')
-    const { topic } = produced
-    const forbidden = this.#forbidden('WRITE', topic)
-    if (forbidden !== null) return forbidden
+    const input = parseProduceBody(body)
+    if (input === null) return errorResponse(ROUTE, 400, 'The request body is not a valid record.')
+    const { topic } = input
+    const denial = this.#denialOf('WRITE', topic)
+    if (denial !== null) return denial
     const count = this.#store.partitionCount(topic)
     if (count === null) return errorResponse(ROUTE, 404, `The topic ${topic} does not exist.`)
     const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text))
-    const key = bytesOf(produced.key)
-    const headers = produced.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
-    const records = [{ key, value: bytesOf(produced.value), headers }]
-    const partition = produced.partition ?? (key === null ? 0 : partitionForKey(key, count))
+    const key = bytesOf(input.key)
+    const headers = input.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
+    const records = [{ key, value: bytesOf(input.value), headers }]
+    const partition = input.partition ?? (key === null ? 0 : partitionForKey(key, count))
     try {
       const producerId = await this.#store.newProducerId()
       const producer = producerId === null ? null : { producerId, baseSequence: 0 }
@@ -134,25 +134,28 @@ export class RecordsApi {
     }
   }
 
-  #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleResponse | null {
+  #denialOf(operation: 'READ' | 'WRITE', topic: string): ConsoleResponse | null {
     const reason = this.#host.topicRefusal?.(operation, topic) ?? null
     return reason === null ? null : errorResponse(ROUTE, 403, reason)
   }
 
-  #stream(begin: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>, signal: AbortSignal): ConsoleResponse {
-    return streamLines(begin, { host: this.#host, signal, route: ROUTE })
+  #stream(
+    startStream: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>,
+    signal: AbortSignal
+  ): ConsoleResponse {
+    return streamLines(startStream, { host: this.#host, signal, route: ROUTE })
   }
 }
 
 /** Newline-delimited JSON; an error is the last line. */
 export function streamLines(
-  begin: () => AsyncIterable<object>,
+  startStream: () => AsyncIterable<object>,
   { host, signal, route }: { readonly host: RecordsSources; readonly signal: AbortSignal; readonly route: string }
 ): ConsoleResponse {
   const untilMs = host.monotonicMs() + RESPONSE_MS_MAX
   async function* lines(): AsyncGenerator<string, void> {
     try {
-      for await (const part of begin()) {
+      for await (const part of startStream()) {
         yield `${JSON.stringify(part)}\n`
         if (signal.aborted || host.monotonicMs() > untilMs) return
       }
@@ -189,13 +192,15 @@ function withFrom(parameters: URLSearchParams, from: string): URLSearchParams {
   return copy
 }
 
-function shown(
+function toRecordJson(
   record: RecordView,
   partition: number,
   field: (bytes: Buffer | null) => Field | null
 ): Omit<RecordJson, 'fate'> {
   const { headers } = record
-  const isShort = headers.every(({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LISTED_BYTES)
+  const isShort = headers.every(
+    ({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LIST_FIELD_BYTES
+  )
   const deadLetter = isShort ? readDeadLetterOrigin(headers) : null
   return {
     ...(deadLetter !== null && { deadLetter }),
@@ -209,14 +214,14 @@ function shown(
 }
 
 /** The key of a control record is an int16 version and an int16 type: 0 is an abort, 1 a commit. */
-function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: number): RecordJson {
+function toMarkerJson({ key, offset, timestamp, valueBytes }: RecordView, partition: number): RecordJson {
   const type = key !== null && key.length >= 4 ? key.readInt16BE(2) : -1
   const text = ['A transaction was aborted', 'A transaction was committed'][type] ?? `A marker of type ${type}`
   const value: Field = { kind: 'text', text, bytes: Math.max(0, valueBytes), isCut: false }
   return { partition, offset, timeMs: timestamp, fate: 'marker', key: null, value, headers: [] }
 }
 
-function readProduced(text: string): ProduceBody | null {
+function parseProduceBody(text: string): ProduceBody | null {
   const { topic, partition = null, key = null, value = null, headers = [] } = parseJsonObject<ProduceBody>(text)
   const isText = (each: unknown): boolean => each === null || typeof each === 'string'
   const isValid =

@@ -32,30 +32,30 @@ export function cursorText(checkpoint: Checkpoint): string {
   return CURSOR_PREFIX + Buffer.from(JSON.stringify(checkpoint)).toString('base64url')
 }
 
-/** Null: `text` is no cursor. */
+/** Returns null if `text` is not a valid cursor. */
 export function readCursor(text: string): Checkpoint | null {
-  let found: Partial<Record<keyof Checkpoint, unknown>> | null
+  let fields: Partial<Record<keyof Checkpoint, unknown>> | null
   try {
-    found = JSON.parse(Buffer.from(text.slice(CURSOR_PREFIX.length), 'base64url').toString()) as typeof found
+    fields = JSON.parse(Buffer.from(text.slice(CURSOR_PREFIX.length), 'base64url').toString()) as typeof fields
   } catch {
     return null
   }
-  const { selection, producerId, targetCount, ranges, sequences, atMs, total, sent, expired, skipped } = found ?? {}
+  const { selection, producerId, targetCount, ranges, sequences, atMs, total, sent, expired, skipped } = fields ?? {}
   const isValid =
     text.startsWith(CURSOR_PREFIX) &&
     typeof selection === 'string' &&
-    Array.isArray(found?.topicIds) &&
+    Array.isArray(fields?.topicIds) &&
     [producerId, targetCount, atMs, total, sent, expired].every(isNonNegativeInteger) &&
     targetCount !== 0 &&
     isTable(ranges, 3) &&
-    ranges.every(([partition = 0], at) => partition > (ranges[at - 1]?.[0] ?? -1)) &&
+    ranges.every(([partition = 0], index) => partition > (ranges[index - 1]?.[0] ?? -1)) &&
     isTable(sequences, 2) &&
     sequences.every(([, next = 0]) => next < 2 ** 31) &&
     isTable(skipped, 2)
-  return isValid ? (found as Checkpoint) : null
+  return isValid ? (fields as Checkpoint) : null
 }
 
-/** The order in which a redrive sends records. */
+/** Whether a redrive sends `a` after `b`: records are ordered by partition, then by offset. */
 export function isAfter(a: RecordPosition, b: RecordPosition): boolean {
   return a.partition === b.partition ? a.offset > b.offset : a.partition > b.partition
 }

@@ -1,4 +1,4 @@
-// Fixes the offset ranges that a redrive reads.
+// Determines the offset ranges that a redrive reads.
 import type { Position, RecordQuery } from './query.ts'
 import type { PartitionOffsets, RecordStore } from './record-store.ts'
 import type { Range } from './redrive-cursor.ts'
@@ -11,15 +11,16 @@ export async function rangesOf(
   partitions: readonly number[],
   store: Pick<RecordStore, 'offsets'>
 ): Promise<Range[]> {
-  const named = start.kind === 'cursor' ? start.others : start
-  const isFromOldest = named.kind === 'newest' || (named.kind === 'end' && start.kind !== 'cursor')
-  const position: Position = isFromOldest ? { kind: 'oldest' } : named
-  const found = await store.offsets(topic, partitions, { timeMs: timeOf(position) })
-  throwIfUnavailable(topic, partitions, found)
-  return partitions.flatMap((partition, at): Range[] => {
-    const offsets = found[at] as PartitionOffsets
-    const requested = (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
-    const next = Math.max(offsets.logStartOffset, requested)
+  const requestedStart = start.kind === 'cursor' ? start.others : start
+  const isFromOldest = requestedStart.kind === 'newest' || (requestedStart.kind === 'end' && start.kind !== 'cursor')
+  const position: Position = isFromOldest ? { kind: 'oldest' } : requestedStart
+  const results = await store.offsets(topic, partitions, { timeMs: timeOf(position) })
+  throwIfUnavailable(topic, partitions, results)
+  return partitions.flatMap((partition, index): Range[] => {
+    const offsets = results[index] as PartitionOffsets
+    const requestedOffset =
+      (start.kind === 'cursor' ? start.at.get(partition) : undefined) ?? offsetAt(position, offsets)
+    const next = Math.max(offsets.logStartOffset, requestedOffset)
     const end = Math.min(offsets.highWatermark, offsets.lastStableOffset)
     return next < end ? [[partition, next, end]] : []
   })

@@ -1,5 +1,5 @@
 // Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and
-// each copy names its origin. So the producer's last record in a target partition shows how far it has come there.
+// each copy names its origin. So the producer's last record in a target partition shows its progress there.
 import { ORIGIN_HEADER } from '@streambus/protocol/records'
 import { visitBatches } from './batches.ts'
 import { type Copy, CopyWriter } from './copy-writer.ts'
@@ -12,7 +12,7 @@ export class RedriveTarget extends CopyWriter {
   readonly #topic: string
   readonly #producerId: number
   /** For partitions that are ahead of the checkpoint: their last copy, and their sequence in the checkpoint. */
-  readonly #ahead = new Map<number, { readonly last: RecordPosition; readonly sequence: number }>()
+  readonly #partitionsAhead = new Map<number, { readonly last: RecordPosition; readonly sequence: number }>()
 
   constructor(store: RecordStore, topic: string, { producerId, sequences }: Checkpoint) {
     super(store, topic, { producerId, sequences })
@@ -34,27 +34,31 @@ export class RedriveTarget extends CopyWriter {
       const sequence = this.sequences.get(partition) ?? 0
       if (position === null || position.lastSequence + 1 === sequence) continue
       if (position.lastSequence < sequence) {
-        const lost = `Partition ${partition} of ${this.#topic} has lost records that this redrive had written`
-        throw new Error(`${lost}, probably in an unclean leader election. The redrive cannot resume.`)
+        const problem = `Partition ${partition} of ${this.#topic} has lost records that this redrive had written`
+        throw new Error(`${problem}, probably in an unclean leader election. The redrive cannot resume.`)
       }
-      this.#ahead.set(partition, { last: await this.#originAt(partition, position.lastOffset), sequence })
+      this.#partitionsAhead.set(partition, { last: await this.#originAt(partition, position.lastOffset), sequence })
       this.sequences.set(partition, position.lastSequence + 1)
     }
   }
 
   has(copy: Copy): boolean {
-    const ahead = this.#ahead.get(copy.target)
-    return ahead !== undefined && !isAfter(copy, ahead.last)
+    const progress = this.#partitionsAhead.get(copy.target)
+    return progress !== undefined && !isAfter(copy, progress.last)
   }
 
-  /** The sequences for a checkpoint at `next`. A partition that is still ahead keeps its old one, to be found again. */
+  /**
+   * The sequences for a checkpoint at `next`. A partition that is still ahead of it keeps its old sequence, so that
+   * `recover` detects its extra writes again.
+   */
   sequencesAt(next: RecordPosition): { readonly sequences: Checkpoint['sequences']; readonly isCurrent: boolean } {
-    for (const [partition, { last }] of this.#ahead) if (isAfter(next, last)) this.#ahead.delete(partition)
+    for (const [partition, { last }] of this.#partitionsAhead)
+      if (isAfter(next, last)) this.#partitionsAhead.delete(partition)
     const sequences = Array.from(
       this.sequences,
-      ([partition, sequence]) => [partition, this.#ahead.get(partition)?.sequence ?? sequence] as const
+      ([partition, sequence]) => [partition, this.#partitionsAhead.get(partition)?.sequence ?? sequence] as const
     )
-    return { sequences, isCurrent: this.#ahead.size === 0 }
+    return { sequences, isCurrent: this.#partitionsAhead.size === 0 }
   }
 
   async #originAt(partition: number, offset: number): Promise<RecordPosition> {
@@ -74,14 +78,14 @@ export class RedriveTarget extends CopyWriter {
     })
     const match = /-(\d+)@(\d+)$/.exec(origin)
     if (match !== null) return { partition: Number(match[1]), offset: Number(match[2]) }
-    const gone = `The last copy in partition ${partition} of ${this.#topic} (offset ${offset}) has been deleted`
-    throw new Error(`${gone}, so the redrive cannot resume without the risk of duplicates.`)
+    const problem = `The last copy in partition ${partition} of ${this.#topic} (offset ${offset}) has been deleted`
+    throw new Error(`${problem}, so the redrive cannot resume without the risk of duplicates.`)
   }
 }
 
 export function throwIfUnavailable(topic: string, partitions: readonly number[], results: readonly unknown[]): void {
-  const problems = partitions.flatMap((partition, at) => {
-    const reason = results[at]
+  const problems = partitions.flatMap((partition, index) => {
+    const reason = results[index]
     return typeof reason === 'string' ? [{ partition, reason }] : []
   })
   if (problems.length > 0) throw new Error(unavailableText(topic, problems))

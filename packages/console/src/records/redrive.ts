@@ -18,7 +18,7 @@ const REPORT_MS = 250
 /** The maximum number of copied records in memory. A compressed batch can hold many more. */
 const COPIES_MAX = 5_000
 const COPY_BYTES_MAX = 4 * 1024 * 1024
-/** How often one response yields to another request that runs the same redrive. */
+/** The maximum number of retries after a sequence conflict with another request that runs the same redrive. */
 const CONFLICTS_MAX = 3
 
 export interface RedriveRequest {
@@ -38,7 +38,7 @@ export interface RedriveRequest {
 /** Called once at the end, however the response ends, with the writes of this response. */
 export type OnFinished = (written: number, unconfirmed: number) => void
 
-/** The first line precedes every write. An error for the user is thrown after a line with the exact counts. */
+/** Yields progress, first before any write. Before throwing a user-facing error, it yields the exact counts. */
 export async function* redrive(
   request: RedriveRequest,
   store: RecordStore,
@@ -46,7 +46,9 @@ export async function* redrive(
   onFinished: OnFinished = () => {}
 ): AsyncGenerator<RedriveProgress, void> {
   const start =
-    request.resume === null ? await plan(request, store, host) : checked(request, request.resume, store, host)
+    request.resume === null
+      ? await initialCheckpoint(request, store, host)
+      : validateCheckpoint(request, request.resume, store, host)
   const { skip } = request
   const isNewSkip = skip !== null && !isSkipped(start, skip)
   const skipped = isNewSkip ? [...start.skipped, [skip.partition, skip.offset] as const] : start.skipped
@@ -67,10 +69,10 @@ class RedriveRun {
   #checkpoint: Checkpoint
   #target: RedriveTarget
   #writtenEarlier = 0
-  #counted = 0
-  #rejected: RecordPosition | null = null
+  #dryRunCount = 0
+  #rejectedRecord: RecordPosition | null = null
   #conflicts = 0
-  #steppedMs: number
+  #lastWriteMs: number
   unconfirmed = 0
 
   constructor(request: RedriveRequest, checkpoint: Checkpoint, store: RecordStore, host: ScanSources) {
@@ -81,7 +83,7 @@ class RedriveRun {
     this.#sentBefore = checkpoint.sent
     this.#target = new RedriveTarget(store, request.to, checkpoint)
     this.#startedMs = host.monotonicMs()
-    this.#steppedMs = this.#startedMs
+    this.#lastWriteMs = this.#startedMs
   }
 
   get written(): number {
@@ -91,19 +93,19 @@ class RedriveRun {
   async *lines(): AsyncGenerator<RedriveProgress, void> {
     const host = this.#host
     await this.#target.recover(this.#checkpoint.targetCount)
-    yield this.#line()
+    yield this.#progressLine()
     let reportedMs = host.monotonicMs()
     try {
       for await (const hasWritten of this.#steps()) {
         const isLast =
           this.#checkpoint.ranges.length === 0 || host.monotonicMs() - this.#startedMs >= this.#request.durationMs
         if (!hasWritten && !isLast && host.monotonicMs() - reportedMs < REPORT_MS) continue
-        yield this.#line()
+        yield this.#progressLine()
         if (isLast) return
         reportedMs = host.monotonicMs()
       }
     } catch (error) {
-      yield this.#line()
+      yield this.#progressLine()
       throw error
     }
   }
@@ -115,15 +117,15 @@ class RedriveRun {
     const stepRecords = isDryRun ? COPIES_MAX : Math.max(1, Math.round((perSecond * STEP_MS) / 1000))
     for (let range = this.#checkpoint.ranges[0]; range !== undefined; range = this.#checkpoint.ranges[0]) {
       const { copies, nextOffset } = await this.#read(range)
-      let at = 0
+      let index = 0
       do {
-        const step = copies.slice(at, at + stepRecords)
-        at += stepRecords
-        if (isDryRun) this.#counted += step.length
+        const step = copies.slice(index, index + stepRecords)
+        index += stepRecords
+        if (isDryRun) this.#dryRunCount += step.length
         else if (step.length > 0 && !(await this.#write(step))) break
-        this.#advance(copies[at]?.offset ?? nextOffset)
+        this.#advance(copies[index]?.offset ?? nextOffset)
         yield !isDryRun && step.length > 0
-      } while (at < copies.length)
+      } while (index < copies.length)
       await yieldIfDue()
     }
   }
@@ -131,12 +133,12 @@ class RedriveRun {
   /** The copies of one read that the target does not have yet. */
   async #read([partition, next, end]: Range): Promise<{ readonly copies: Copy[]; readonly nextOffset: number }> {
     const { topic, find, place } = this.#request.query
-    const unreadable = (reason: string): never => {
+    const throwUnreadable = (reason: string): never => {
       throw new Error(unavailableText(topic, [{ partition, reason }]))
     }
     const read = await this.#store.read({ topic, partition, fromOffset: next, isReadCommitted: true })
     requireSameTopics(this.#request, this.#checkpoint, this.#store)
-    if (typeof read === 'string') return unreadable(read)
+    if (typeof read === 'string') return throwUnreadable(read)
     const matches = matcher(find, place)
     const copies: Copy[] = []
     let bytes = 0
@@ -148,8 +150,8 @@ class RedriveRun {
       return copies.push(copy) < COPIES_MAX && bytes < COPY_BYTES_MAX
     }
     const range = { fromOffset: next, untilOffset: end, find, kind: 'committed' } as const
-    const nextOffset = visitBatches(read, { ...range, onRecord, onUndecodable: unreadable })
-    if (typeof nextOffset === 'string') return unreadable(nextOffset)
+    const nextOffset = visitBatches(read, { ...range, onRecord, onUndecodable: throwUnreadable })
+    if (typeof nextOffset === 'string') return throwUnreadable(nextOffset)
     const first = Math.min(end, read.logStartOffset)
     if (first > next) {
       const { ranges, expired } = this.#checkpoint
@@ -167,9 +169,9 @@ class RedriveRun {
     const host = this.#host
     // Pause before the write, so that a series of short requests also keeps the rate limit.
     await host.pause(
-      Math.max(0, (copies.length / this.#request.perSecond) * 1000 - (host.monotonicMs() - this.#steppedMs))
+      Math.max(0, (copies.length / this.#request.perSecond) * 1000 - (host.monotonicMs() - this.#lastWriteMs))
     )
-    this.#steppedMs = host.monotonicMs()
+    this.#lastWriteMs = host.monotonicMs()
     requireSameTopics(this.#request, this.#checkpoint, this.#store)
     const failures = await this.#target.write(copies)
     if (failures.length === 0) return true
@@ -192,7 +194,7 @@ class RedriveRun {
         this.unconfirmed += 1 + others.length
         return `The write to ${target} is not confirmed: ${reason}.`
       }
-      this.#rejected ??= { partition: first.partition, offset: first.offset }
+      this.#rejectedRecord ??= { partition: first.partition, offset: first.offset }
       return `${to} rejected the record at partition ${first.partition}, offset ${first.offset} of ${query.topic}: ${reason}.`
     })
     throw new Error([...new Set(sentences)].join(' '))
@@ -209,17 +211,17 @@ class RedriveRun {
     this.#checkpoint = { ...this.#checkpoint, sequences, atMs }
   }
 
-  #line(): RedriveProgress {
+  #progressLine(): RedriveProgress {
     const { ranges, total, expired, skipped } = this.#checkpoint
     const { sentTotal } = this.#target
     const { isDryRun } = this.#request
     return {
-      sent: isDryRun ? this.#counted : sentTotal - this.#sentBefore,
+      sent: isDryRun ? this.#dryRunCount : sentTotal - this.#sentBefore,
       sentTotal,
       unconfirmed: this.unconfirmed,
       expired,
       skipped: skipped.length,
-      rejected: this.#rejected,
+      rejected: this.#rejectedRecord,
       done: total - sizeOf(ranges),
       total,
       cursor: cursorText(isDryRun ? this.#checkpoint : { ...this.#checkpoint, sent: sentTotal }),
@@ -228,7 +230,7 @@ class RedriveRun {
   }
 }
 
-async function plan(request: RedriveRequest, store: RecordStore, host: ScanSources): Promise<Checkpoint> {
+async function initialCheckpoint(request: RedriveRequest, store: RecordStore, host: ScanSources): Promise<Checkpoint> {
   const { query, to } = request
   const { topic } = query
   const targetCount = targetCountOf(to, store)
@@ -236,20 +238,25 @@ async function plan(request: RedriveRequest, store: RecordStore, host: ScanSourc
   const ranges = await rangesOf(query, partitionsOf(query, store.partitionCount(topic)), store)
   const producerId = await store.newProducerId()
   if (producerId === null) throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
-  const empty = { sequences: [], sent: 0, expired: 0, skipped: [] }
+  const initialProgress = { sequences: [], sent: 0, expired: 0, skipped: [] }
   const selection = selectionOf(request)
   const atMs = Math.floor(host.wallMs())
-  return { selection, topicIds, producerId, targetCount, ranges, total: sizeOf(ranges), atMs, ...empty }
+  return { selection, topicIds, producerId, targetCount, ranges, total: sizeOf(ranges), atMs, ...initialProgress }
 }
 
-function checked(request: RedriveRequest, checkpoint: Checkpoint, store: RecordStore, host: ScanSources): Checkpoint {
+function validateCheckpoint(
+  request: RedriveRequest,
+  checkpoint: Checkpoint,
+  store: RecordStore,
+  host: ScanSources
+): Checkpoint {
   const { to } = request
   if (checkpoint.selection !== selectionOf(request))
     throw new Error('The cursor belongs to a redrive with another source, target or filter.')
   requireSameTopics(request, checkpoint, store)
   if (targetCountOf(to, store) < checkpoint.targetCount)
     throw new Error(`${to} has been recreated with fewer partitions. Start a new redrive.`)
-  // The target may have forgotten writes that were made after the checkpoint.
+  // The target's producer state may have expired, which would hide writes made after the checkpoint.
   if (checkpoint.ranges.length > 0 && host.wallMs() - checkpoint.atMs >= store.producerExpirationMs())
     throw new Error(
       'The redrive is older than producer.id.expiration.ms, so it cannot resume without the risk of duplicates.'
@@ -258,9 +265,9 @@ function checked(request: RedriveRequest, checkpoint: Checkpoint, store: RecordS
 }
 
 function requireSameTopics({ query, to }: RedriveRequest, { topicIds }: Checkpoint, store: RecordStore): void {
-  const changed = [query.topic, to].find((name, at) => (store.topicId?.(name) ?? null) !== topicIds[at])
-  if (changed !== undefined)
-    throw new Error(`The topic ${changed} has been deleted since the redrive began. Start a new redrive.`)
+  const deletedTopic = [query.topic, to].find((name, index) => (store.topicId?.(name) ?? null) !== topicIds[index])
+  if (deletedTopic !== undefined)
+    throw new Error(`The topic ${deletedTopic} has been deleted since the redrive began. Start a new redrive.`)
 }
 
 function targetCountOf(topic: string, store: RecordStore): number {
@@ -273,8 +280,8 @@ function selectionOf({ query: { topic, place, find }, to }: RedriveRequest): str
   return JSON.stringify([topic, to, place, find])
 }
 
-function isSkipped({ skipped }: Checkpoint, place: RecordPosition): boolean {
-  return skipped.some(([partition, offset]) => partition === place.partition && offset === place.offset)
+function isSkipped({ skipped }: Checkpoint, position: RecordPosition): boolean {
+  return skipped.some(([partition, offset]) => partition === position.partition && offset === position.offset)
 }
 
 /** The key selects the target partition, as in a producer. A record without a key keeps its partition number. */

@@ -11,7 +11,7 @@ const LIVE_POLL_MS = 200
 const LIVE_TIMEOUT_MS = 2_000
 /** The maximum number of records that a live tail shows per partition and poll. */
 const LIVE_RECORDS_MAX = 200
-/** Below the idle timeouts of proxies; nginx's is 60 s. */
+/** The heartbeat interval of a live tail. It is below the idle timeouts of proxies (60 s in nginx). */
 const LIVE_HEARTBEAT_MS = 15_000
 
 export interface ScanSources extends TimeSliceHost {
@@ -22,37 +22,39 @@ interface Progress extends Span {
   readonly first: number
 }
 
-/** Throws errors for the user. An unavailable partition is named in each line, and the cursor retries it. */
+/**
+ * Throws user-facing errors. Each result lists the unavailable partitions, and resuming from its cursor retries them.
+ */
 export function scan<T>(
   query: RecordQuery,
   store: RecordStore,
   host: ScanSources,
-  keep: RecordMapper<T>
+  mapRecord: RecordMapper<T>
 ): AsyncGenerator<ScanResult<T>, void> {
   const partitions = partitionsOf(query, store.partitionCount(query.topic))
   const scanner = new Scanner(query, store, host)
   const { start } = query
-  if (start.kind === 'newest' && !query.isLive) return scanBack(scanner, partitions, start.before, keep)
-  return new ForwardScan(scanner, keep).run(partitions, store, host)
+  if (start.kind === 'newest' && !query.isLive) return scanBack(scanner, partitions, start.before, mapRecord)
+  return new ForwardScan(scanner, mapRecord).run(partitions, store, host)
 }
 
 class ForwardScan<T> {
   readonly #scanner: Scanner
-  readonly #keep: RecordMapper<T>
+  readonly #mapRecord: RecordMapper<T>
   readonly #spans = new Map<number, Progress>()
   /** The next offsets from the request's cursor. */
   readonly #cursor: ReadonlyMap<number, number>
   /** Where the partitions without a span and without a cursor offset start. */
-  #others: Position
+  #defaultStart: Position
   #records: T[] = []
 
-  constructor(scanner: Scanner, keep: RecordMapper<T>) {
+  constructor(scanner: Scanner, mapRecord: RecordMapper<T>) {
     const { start } = scanner.query
     this.#scanner = scanner
-    this.#keep = keep
+    this.#mapRecord = mapRecord
     this.#cursor = start.kind === 'cursor' ? start.at : new Map()
-    if (start.kind === 'cursor') this.#others = start.others
-    else this.#others = start.kind === 'newest' ? { kind: 'end' } : start
+    if (start.kind === 'cursor') this.#defaultStart = start.others
+    else this.#defaultStart = start.kind === 'newest' ? { kind: 'end' } : start
   }
 
   async *run(
@@ -65,41 +67,41 @@ class ForwardScan<T> {
     const startedMs = host.wallMs()
     await this.#refresh(partitions)
     // A partition that comes back, or is added, shows the records since the tail began.
-    if (query.isLive && this.#others.kind === 'end') this.#others = { kind: 'time', timeMs: startedMs }
-    let left = query.limit
-    const count = (): boolean => --left > 0
+    if (query.isLive && this.#defaultStart.kind === 'end') this.#defaultStart = { kind: 'time', timeMs: startedMs }
+    let remainingCount = query.limit
+    const count = (): boolean => --remainingCount > 0
     // Round robin, so that the first results come from all partitions.
-    while (left > 0 && this.#behind().length > 0) yield* this.#readRound(count, () => left > 0)
+    while (remainingCount > 0 && this.#unreadSpans().length > 0) yield* this.#readRound(count, () => remainingCount > 0)
     yield this.#report(0)
     while (query.isLive) {
       await host.pause(LIVE_POLL_MS)
-      const before = JSON.stringify(scanner.unavailable)
+      const previousProblems = JSON.stringify(scanner.unavailable)
       await this.#refresh(partitionsOf(query, store.partitionCount(query.topic)), LIVE_TIMEOUT_MS)
       const skipped = query.find === '' ? this.#skipBacklog() : 0
-      const hasChanges = this.#behind().length > 0 || JSON.stringify(scanner.unavailable) !== before
+      const hasChanges = this.#unreadSpans().length > 0 || JSON.stringify(scanner.unavailable) !== previousProblems
       yield* this.#readRound(always, always, LIVE_TIMEOUT_MS)
       if (hasChanges || skipped > 0 || scanner.msSinceReport >= LIVE_HEARTBEAT_MS) yield this.#report(skipped)
     }
   }
 
-  /** Opens the spans that are missing, and moves the end of the others to the end of their log. */
+  /** Adds an offset range for each new partition, and extends the existing ranges to the end of their logs. */
   async #refresh(partitions: readonly number[], timeoutMs?: number): Promise<void> {
     const scanner = this.#scanner
-    const isPlaced = (partition: number): boolean => this.#spans.has(partition) || this.#cursor.has(partition)
-    const unplaced = partitions.filter(partition => !isPlaced(partition))
-    const found = await Promise.all([
-      scanner.offsets(partitions.filter(isPlaced), { timeoutMs }),
-      scanner.offsets(unplaced, { timeMs: timeOf(this.#others), timeoutMs })
+    const hasOffset = (partition: number): boolean => this.#spans.has(partition) || this.#cursor.has(partition)
+    const newPartitions = partitions.filter(partition => !hasOffset(partition))
+    const results = await Promise.all([
+      scanner.offsets(partitions.filter(hasOffset), { timeoutMs }),
+      scanner.offsets(newPartitions, { timeMs: timeOf(this.#defaultStart), timeoutMs })
     ])
-    for (const [partition, offsets] of found.flatMap(each => [...each])) {
+    for (const [partition, offsets] of results.flatMap(each => [...each])) {
       const end = scanner.endOf(offsets)
       const span = this.#spans.get(partition)
       if (span !== undefined) {
         span.end = Math.max(span.next, end)
         continue
       }
-      const requested = this.#cursor.get(partition) ?? offsetAt(this.#others, offsets)
-      const first = Math.min(end, Math.max(offsets.logStartOffset, requested))
+      const requestedOffset = this.#cursor.get(partition) ?? offsetAt(this.#defaultStart, offsets)
+      const first = Math.min(end, Math.max(offsets.logStartOffset, requestedOffset))
       this.#spans.set(partition, { partition, first, next: first, end })
     }
   }
@@ -109,28 +111,28 @@ class ForwardScan<T> {
     wantsMore: () => boolean,
     timeoutMs?: number
   ): AsyncGenerator<ScanResult<T>, void> {
-    const behind = this.#behind()
-    for (let at = 0; at < behind.length && wantsMore(); at += READS_MAX) {
+    const unreadSpans = this.#unreadSpans()
+    for (let at = 0; at < unreadSpans.length && wantsMore(); at += READS_MAX) {
       await this.#scanner.read(
-        behind.slice(at, at + READS_MAX),
-        ({ partition }, record, fate) => {
-          this.#records.push(this.#keep(record, partition, fate))
+        unreadSpans.slice(at, at + READS_MAX),
+        ({ partition }, record, status) => {
+          this.#records.push(this.#mapRecord(record, partition, status))
           return afterMatch()
         },
         timeoutMs
       )
-      if (this.#scanner.isReportDue && this.#behind().length > 0) yield this.#report(0)
+      if (this.#scanner.isReportDue && this.#unreadSpans().length > 0) yield this.#report(0)
     }
   }
 
-  #behind(): Progress[] {
+  #unreadSpans(): Progress[] {
     return [...this.#spans.values()].filter(span => span.next < span.end && this.#scanner.isAvailable(span.partition))
   }
 
   /** Returns how many offsets are skipped because records arrive faster than a user can read them. */
   #skipBacklog(): number {
     let skipped = 0
-    for (const span of this.#behind()) {
+    for (const span of this.#unreadSpans()) {
       const count = Math.max(0, span.end - LIVE_RECORDS_MAX - span.next)
       span.next += count
       skipped += count
@@ -141,7 +143,7 @@ class ForwardScan<T> {
   #report(skipped: number): ScanResult<T> {
     const spans = [...this.#spans.values()]
     const offsets = new Map([...this.#cursor, ...spans.map(({ partition, next }) => [partition, next] as const)])
-    const others = this.#others.kind === 'end' ? '' : `;${positionText(this.#others)}`
+    const startSuffix = this.#defaultStart.kind === 'end' ? '' : `;${positionText(this.#defaultStart)}`
     const records = this.#records
     this.#records = []
     return this.#scanner.report({
@@ -149,7 +151,7 @@ class ForwardScan<T> {
       skipped,
       done: spans.reduce((sum, { first, next }) => sum + next - first, 0),
       total: spans.reduce((sum, { first, end }) => sum + end - first, 0),
-      cursor: `cursor:${Array.from(offsets, ([partition, next]) => `${partition}=${next}`).join(',')}${others}`,
+      cursor: `cursor:${Array.from(offsets, ([partition, next]) => `${partition}=${next}`).join(',')}${startSuffix}`,
       isAll: spans.every(({ next, end }) => next >= end)
     })
   }

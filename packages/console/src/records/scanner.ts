@@ -7,9 +7,9 @@ import type { PartitionProblem, ScanResult, TransactionStatus } from './record-j
 import type { PartitionOffsets, RecordStore } from './record-store.ts'
 
 /** Copies what is needed of a record, whose bytes are valid only during the call. */
-export type RecordMapper<T> = (record: RecordView, partition: number, fate: TransactionStatus | null) => T
+export type RecordMapper<T> = (record: RecordView, partition: number, status: TransactionStatus | null) => T
 
-/** Partitions that are read concurrently. */
+/** The maximum number of partitions that are read concurrently. */
 export const READS_MAX = 8
 /** The interval of progress lines. */
 const REPORT_MS = 250
@@ -29,7 +29,7 @@ export class Scanner {
   readonly #host: TimeSliceHost
   readonly #matches: Match
   readonly #yieldIfDue: ReturnType<typeof timeSlicer>
-  readonly #unavailable = new Map<number, string>()
+  readonly #unavailableReasons = new Map<number, string>()
   #undecodable: PartitionProblem[] = []
   #reportedMs: number
 
@@ -51,12 +51,12 @@ export class Scanner {
   }
 
   get unavailable(): PartitionProblem[] {
-    const problems = Array.from(this.#unavailable, ([partition, reason]) => ({ partition, reason }))
+    const problems = Array.from(this.#unavailableReasons, ([partition, reason]) => ({ partition, reason }))
     return problems.sort((a, b) => a.partition - b.partition)
   }
 
   isAvailable(partition: number): boolean {
-    return !this.#unavailable.has(partition)
+    return !this.#unavailableReasons.has(partition)
   }
 
   /** The offsets of the available partitions. The others count as unavailable until a later call succeeds. */
@@ -65,16 +65,16 @@ export class Scanner {
     options: Parameters<RecordStore['offsets']>[2] = {}
   ): Promise<Map<number, PartitionOffsets>> {
     const results = partitions.length === 0 ? [] : await this.#store.offsets(this.query.topic, partitions, options)
-    const found = new Map<number, PartitionOffsets>()
-    for (const [at, partition] of partitions.entries()) {
-      const result = results[at] as PartitionOffsets | string
-      if (typeof result === 'string') this.#unavailable.set(partition, result)
+    const offsetsByPartition = new Map<number, PartitionOffsets>()
+    for (const [index, partition] of partitions.entries()) {
+      const result = results[index] as PartitionOffsets | string
+      if (typeof result === 'string') this.#unavailableReasons.set(partition, result)
       else {
-        this.#unavailable.delete(partition)
-        found.set(partition, result)
+        this.#unavailableReasons.delete(partition)
+        offsetsByPartition.set(partition, result)
       }
     }
-    return found
+    return offsetsByPartition
   }
 
   endOf({ highWatermark, lastStableOffset }: PartitionOffsets): number {
@@ -84,7 +84,7 @@ export class Scanner {
   /** Reads once from each span and advances it. When `onMatch` returns false, the other spans stay where they are. */
   async read<S extends Span>(
     spans: readonly S[],
-    onMatch: (span: S, record: RecordView, fate: TransactionStatus | null) => boolean,
+    onMatch: (span: S, record: RecordView, status: TransactionStatus | null) => boolean,
     timeoutMs?: number
   ): Promise<void> {
     const { topic, find, kind } = this.query
@@ -93,12 +93,12 @@ export class Scanner {
       spans.map(({ partition, next }) => this.#store.read({ ...request, partition, fromOffset: next }))
     )
     let wantsMore = true
-    for (const [at, read] of reads.entries()) {
+    for (const [index, read] of reads.entries()) {
       if (!wantsMore) return
-      const span = spans[at] as S
+      const span = spans[index] as S
       const { partition } = span
-      const onRecord = (record: RecordView, fate: TransactionStatus | null): boolean => {
-        if (this.#matches(record)) wantsMore = onMatch(span, record, fate)
+      const onRecord = (record: RecordView, status: TransactionStatus | null): boolean => {
+        if (this.#matches(record)) wantsMore = onMatch(span, record, status)
         return wantsMore
       }
       const onUndecodable = (reason: string): void => {
@@ -106,13 +106,13 @@ export class Scanner {
       }
       const visit = { fromOffset: span.next, untilOffset: span.end, find, kind, onRecord, onUndecodable }
       const next = typeof read === 'string' ? read : visitBatches(read, visit)
-      if (typeof next === 'string') this.#unavailable.set(partition, next)
+      if (typeof next === 'string') this.#unavailableReasons.set(partition, next)
       else span.next = next
       await this.#yieldIfDue()
     }
   }
 
-  /** Completes a line with the problems since the previous one. */
+  /** Adds the unavailable partitions and the newly skipped batches to a progress line. */
   report<T>(line: Omit<ScanResult<T>, 'unavailable' | 'undecodable'>): ScanResult<T> {
     const { unavailable } = this
     const undecodable = this.#undecodable

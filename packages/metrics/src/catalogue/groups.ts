@@ -3,10 +3,10 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 // Each group is reported by its coordinator. The numbers of per-topic and per-partition series are capped.
 
-const owner = { scope: 'owner' } as const
-const group = { ...owner, labels: ['group'], cardinality: 'G' } as const
-const topic = { ...owner, labels: ['group', 'topic'], cardinality: 'G' } as const
-const partition = { ...owner, labels: ['group', 'topic', 'partition'], cardinality: 'P' } as const
+const ownerScope = { scope: 'owner' } as const
+const perGroup = { ...ownerScope, labels: ['group'], cardinality: 'G' } as const
+const perTopic = { ...ownerScope, labels: ['group', 'topic'], cardinality: 'G' } as const
+const perPartition = { ...ownerScope, labels: ['group', 'topic', 'partition'], cardinality: 'P' } as const
 
 export const groupMetrics = {
   ...ownedBy('lag', {
@@ -14,7 +14,7 @@ export const groupMetrics = {
       'streambus_consumer_groups',
       'Consumer groups that this broker coordinates, by state and type.',
       {
-        ...owner,
+        ...ownerScope,
         labels: ['state', 'type'],
         whenEmpty: ['Empty', 'classic']
       }
@@ -22,57 +22,57 @@ export const groupMetrics = {
     consumerGroupMembers: gauge(
       'streambus_consumer_group_members',
       'Members of each group that this broker coordinates; group="" while there is no group.',
-      { ...group, whenEmpty: [''] }
+      { ...perGroup, whenEmpty: [''] }
     ),
     consumerGroupInfo: gauge(
       'streambus_consumer_group_info',
       "Always 1; the labels give a group's state, assignor and type (classic or consumer).",
-      { ...owner, labels: ['group', 'state', 'protocol', 'type'], cardinality: 'G' }
+      { ...ownerScope, labels: ['group', 'state', 'protocol', 'type'], cardinality: 'G' }
     ),
     consumerGroupTopicLag: gauge(
       'streambus_consumer_group_topic_lag',
       'Consumer lag in records, per topic. Excludes transaction markers and aborted records.',
-      topic
+      perTopic
     ),
     consumerGroupPartitionLag: gauge(
       'streambus_consumer_group_partition_lag',
       'Consumer lag in records, per partition. Excludes transaction markers and aborted records.',
-      partition
+      perPartition
     ),
     consumerGroupCommittedOffset: gauge(
       'streambus_consumer_group_committed_offset',
       'Committed offset of a group: the next record that it will consume.',
-      partition
+      perPartition
     ),
     consumerGroupLagUnknownPartitions: gauge(
       'streambus_consumer_group_lag_unknown_partitions',
       "Consumed partitions that are offline or whose leader does not respond. Above 0, the group's lag series is absent.",
-      group
+      perGroup
     ),
     consumerGroupLagSeconds: gauge(
       'streambus_consumer_group_lag_seconds',
       'Age of the oldest record that a group has not consumed; 0 without lag.',
-      group
+      perGroup
     ),
     consumerGroupTopicLagSeconds: gauge(
       'streambus_consumer_group_topic_lag_seconds',
       'Age of the oldest record of a topic that a group has not consumed; 0 without lag.',
-      topic
+      perTopic
     ),
     consumerGroupStatus: gauge(
       'streambus_consumer_group_status',
       "1 for the status of the group's worst partition by Burrow's rules (OK, WARN, STOP, STALL, REWIND), 0 for the others.",
-      { ...owner, labels: ['group', 'status'], cardinality: 'G' }
+      { ...ownerScope, labels: ['group', 'status'], cardinality: 'G' }
     ),
     consumerGroupRetentionHeadroom: gauge(
       'streambus_consumer_group_retention_headroom_seconds',
       "Time until retention may delete the group's next unconsumed record; +Inf if it will not.",
-      topic
+      perTopic
     ),
     consumerGroupLostRecords: gauge(
       'streambus_consumer_group_lost_records',
       'Records deleted before a group consumed them. Resets an hour after the group resumes, or a day after the first loss.',
-      topic
+      perTopic
     )
   }),
   ...ownedBy('groups', {
@@ -80,35 +80,35 @@ export const groupMetrics = {
       'streambus_consumer_group_rebalances_total',
       'Rebalances started, by reason.',
       // The default limit of 500 groups, with a dozen reasons each.
-      { ...owner, labels: ['group', 'reason'], cardinality: 'G', childrenMax: 6_000, whenEmpty: ['', ''] }
+      { ...ownerScope, labels: ['group', 'reason'], cardinality: 'G', childrenMax: 6_000, whenEmpty: ['', ''] }
     ),
     consumerGroupRebalance: histogram(
       'streambus_consumer_group_rebalance_seconds',
       'Duration of a rebalance, from its trigger until every member has its assignment.',
-      { ...owner, labels: ['reason'], buckets: 'longSeconds' }
+      { ...ownerScope, labels: ['reason'], buckets: 'longSeconds' }
     ),
     consumerGroupOffsetCommits: counter(
       'streambus_consumer_group_offset_commits_total',
       'Offset commits, counted per partition.',
-      { ...group, whenEmpty: [''] }
+      { ...perGroup, whenEmpty: [''] }
     ),
     consumerGroupHeartbeatExpirations: counter(
       'streambus_consumer_group_heartbeat_expirations_total',
       'Members removed because their session timed out.',
-      { ...group, whenEmpty: [''] }
+      { ...perGroup, whenEmpty: [''] }
     ),
     offsetExpirations: counter(
       'streambus_offset_expirations_total',
       'Committed offsets that expired after offsets.retention.minutes.',
-      owner
+      ownerScope
     ),
     coordinatorLoad: histogram(
       'streambus_coordinator_load_seconds',
       'Time to load one partition of __consumer_offsets (group) or __transaction_state (transaction).',
-      { ...owner, labels: ['coordinator'], buckets: 'requestSeconds' }
+      { ...ownerScope, labels: ['coordinator'], buckets: 'requestSeconds' }
     )
   }),
   ...ownedBy('lagState', {
-    offsetsStored: gauge('streambus_offsets_stored', 'Committed offsets held by the group coordinator.', owner)
+    offsetsStored: gauge('streambus_offsets_stored', 'Committed offsets held by the group coordinator.', ownerScope)
   })
 }

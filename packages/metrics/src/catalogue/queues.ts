@@ -1,10 +1,10 @@
 // Defines the metrics of job queues (share groups): backlog, age, retries and dead letters.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-/** metrics.groups.max limits the series where they are created. */
-const limited = { scope: 'owner', cardinality: 'G', childrenMax: Number.POSITIVE_INFINITY } as const
-const group = { ...limited, labels: ['group'] } as const
-const topic = { ...limited, labels: ['group', 'topic'] } as const
+/** These families have no series limit of their own, because the broker applies metrics.groups.max. */
+const baseOptions = { scope: 'owner', cardinality: 'G', childrenMax: Number.POSITIVE_INFINITY } as const
+const group = { ...baseOptions, labels: ['group'] } as const
+const topic = { ...baseOptions, labels: ['group', 'topic'] } as const
 
 export const queueMetrics = {
   ...ownedBy('queues', {
@@ -18,7 +18,7 @@ export const queueMetrics = {
     queueJobs: gauge(
       'streambus_queue_jobs',
       'Unfinished jobs by state: ready, in_flight, delayed, backing_off, blocked or dead_letter_pending.',
-      { ...limited, labels: ['group', 'state'] }
+      { ...baseOptions, labels: ['group', 'state'] }
     ),
     queueOldestAge: gauge(
       'streambus_queue_oldest_job_age_seconds',
@@ -45,12 +45,12 @@ export const queueMetrics = {
     queueFinishedJobs: counter(
       'streambus_queue_finished_jobs_total',
       'Jobs that left the queue, by outcome: completed, dead_lettered, discarded (failed without a dead-letter topic) or deleted (by retention, DeleteRecords or compaction).',
-      { ...limited, labels: ['group', 'topic', 'outcome'] }
+      { ...baseOptions, labels: ['group', 'topic', 'outcome'] }
     ),
     queueRetries: counter(
       'streambus_queue_retries_total',
       'Attempts that ended without a result, by cause: released, lock_expired or session_closed.',
-      { ...limited, labels: ['group', 'topic', 'cause'] }
+      { ...baseOptions, labels: ['group', 'topic', 'cause'] }
     ),
     queueInvalidDelays: counter('streambus_queue_invalid_delays_total', 'Jobs with an invalid delay header.', topic),
     queueDeadLetterFailures: counter(

@@ -79,12 +79,12 @@ export const hostMetrics = ownedBy('host', {
 
 const compat = { stability: 'compat' } as const
 
-function memory(what: string): string {
-  return `Compatibility: ${what}, named after process.memoryUsage().`
+function memoryHelp(label: string): string {
+  return `Compatibility: ${label}, named after process.memoryUsage().`
 }
 
-function lag(what: string): string {
-  return `Compatibility: ${what} of nodejs_eventloop_delay_seconds over the last 5 seconds, under prom-client's name.`
+function lagHelp(label: string): string {
+  return `Compatibility: ${label} of nodejs_eventloop_delay_seconds over the last 5 seconds, under prom-client's name.`
 }
 
 /** Names that dashboards for other software expect. `metrics.compat.enable` turns them off. */
@@ -95,16 +95,16 @@ export const compatMetrics = ownedBy('compat', {
     compat
   ),
   eventLoopLagMs: gauge('event_loop_lag_milliseconds', 'Compatibility: the last event loop delay.', compat),
-  eventLoopLag: gauge('nodejs_eventloop_lag_seconds', lag('last value'), compat),
-  eventLoopLagMin: gauge('nodejs_eventloop_lag_min_seconds', lag('minimum'), compat),
-  eventLoopLagMax: gauge('nodejs_eventloop_lag_max_seconds', lag('maximum'), compat),
-  eventLoopLagMean: gauge('nodejs_eventloop_lag_mean_seconds', lag('mean'), compat),
-  eventLoopLagP50: gauge('nodejs_eventloop_lag_p50_seconds', lag('median'), compat),
-  eventLoopLagP90: gauge('nodejs_eventloop_lag_p90_seconds', lag('90th percentile'), compat),
-  eventLoopLagP99: gauge('nodejs_eventloop_lag_p99_seconds', lag('99th percentile'), compat),
-  memoryRss: gauge('process_memory_rss_bytes', memory('resident memory'), compat),
-  memoryHeapTotal: gauge('process_memory_heapTotal_bytes', memory('heap allocated by V8'), compat),
-  memoryHeapUsed: gauge('process_memory_heapUsed_bytes', memory('heap in use'), compat),
-  memoryExternal: gauge('process_memory_external_bytes', memory('memory outside the heap'), compat),
-  memoryArrayBuffers: gauge('process_memory_arrayBuffers_bytes', memory('buffers'), compat)
+  eventLoopLag: gauge('nodejs_eventloop_lag_seconds', lagHelp('last value'), compat),
+  eventLoopLagMin: gauge('nodejs_eventloop_lag_min_seconds', lagHelp('minimum'), compat),
+  eventLoopLagMax: gauge('nodejs_eventloop_lag_max_seconds', lagHelp('maximum'), compat),
+  eventLoopLagMean: gauge('nodejs_eventloop_lag_mean_seconds', lagHelp('mean'), compat),
+  eventLoopLagP50: gauge('nodejs_eventloop_lag_p50_seconds', lagHelp('median'), compat),
+  eventLoopLagP90: gauge('nodejs_eventloop_lag_p90_seconds', lagHelp('90th percentile'), compat),
+  eventLoopLagP99: gauge('nodejs_eventloop_lag_p99_seconds', lagHelp('99th percentile'), compat),
+  memoryRss: gauge('process_memory_rss_bytes', memoryHelp('resident memory'), compat),
+  memoryHeapTotal: gauge('process_memory_heapTotal_bytes', memoryHelp('heap allocated by V8'), compat),
+  memoryHeapUsed: gauge('process_memory_heapUsed_bytes', memoryHelp('heap in use'), compat),
+  memoryExternal: gauge('process_memory_external_bytes', memoryHelp('memory outside the heap'), compat),
+  memoryArrayBuffers: gauge('process_memory_arrayBuffers_bytes', memoryHelp('buffers'), compat)
 })

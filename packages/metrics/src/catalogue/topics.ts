@@ -1,7 +1,7 @@
 // Defines the metrics of single topics and partitions.
 import { counter, gauge, ownedBy } from '../definition.ts'
 
-// By topic (class T) and by partition (class P). `__other__` keeps sums correct beyond the limits.
+// Per-topic and per-partition series. Those beyond the limits are aggregated under `__other__`.
 
 const topic = { labels: ['topic'], cardinality: 'T' } as const
 const partition = { labels: ['topic', 'partition'], cardinality: 'P' } as const

@@ -5,58 +5,58 @@ import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 // on a bare rate(); only the consumer group lag carries its group.
 // Six gauges end in `_total` against every convention: broker.ts defines equivalents without the suffix.
 
-const seed = { stability: 'seed' } as const
+const core = { stability: 'seed' } as const
 const cluster = { stability: 'seed', scope: 'cluster' } as const
 const owner = { stability: 'seed', scope: 'owner' } as const
 const latency = { stability: 'seed', buckets: 'seedSeconds' } as const
 
 export const totalMetrics = {
   ...ownedBy('broker', {
-    brokerUptime: gauge('streambus_broker_uptime_seconds', "Seconds since the broker's startup began.", seed),
-    brokerStatus: gauge('streambus_broker_status', 'Broker status: 0 stopped, 1 starting, 2 running, 3 stopping.', seed)
+    brokerUptime: gauge('streambus_broker_uptime_seconds', "Seconds since the broker's startup began.", core),
+    brokerStatus: gauge('streambus_broker_status', 'Broker status: 0 stopped, 1 starting, 2 running, 3 stopping.', core)
   }),
   ...ownedBy('connections', {
     brokerConnections: gauge(
       'streambus_broker_connections',
       'Open client connections, excluding those of other brokers.',
-      seed
+      core
     )
   }),
   ...ownedBy('broker', {
     brokerActiveRequests: gauge(
       'streambus_broker_active_requests',
       'Client requests without a response yet, including long polls and rebalance waits.',
-      seed
+      core
     )
   }),
   ...ownedBy('partitions', {
-    messagesProduced: counter('streambus_messages_produced_total', 'Records accepted from producers.', seed),
+    messagesProduced: counter('streambus_messages_produced_total', 'Records accepted from producers.', core),
     messagesConsumed: counter(
       'streambus_messages_consumed_total',
       'Records sent to consumers, excluding replication.',
-      seed
+      core
     )
   }),
   ...ownedBy('log', {
     messagesStored: counter(
       'streambus_messages_stored_total',
       'Records appended to the logs on this broker, including follower replicas and the metadata log.',
-      seed
+      core
     )
   }),
   ...ownedBy('partitions', {
-    bytesProduced: counter('streambus_bytes_produced_total', 'Batch bytes accepted from producers, as received.', seed),
+    bytesProduced: counter('streambus_bytes_produced_total', 'Batch bytes accepted from producers, as received.', core),
     bytesConsumed: counter(
       'streambus_bytes_consumed_total',
       'Batch bytes sent to consumers, excluding replication.',
-      seed
+      core
     )
   }),
   ...ownedBy('log', {
     bytesStored: counter(
       'streambus_bytes_stored_total',
       'Batch bytes appended to the logs on this broker, including follower replicas and the metadata log.',
-      seed
+      core
     )
   }),
   ...ownedBy('broker', {
@@ -137,80 +137,80 @@ export const totalMetrics = {
     storageUsed: gauge(
       'streambus_storage_used_bytes',
       'Bytes of segments, indexes and the metadata log on this broker.',
-      seed
+      core
     ),
     storageAvailable: gauge(
       'streambus_storage_available_bytes',
       'Disk space available to the broker. A file system that several log directories share counts once.',
-      seed
+      core
     ),
     segmentsTotal: gauge(
       'streambus_segments_total',
       'Log segments of the replicas on this broker. Same as streambus_segments.',
-      seed
+      core
     )
   }),
   ...ownedBy('cleaner', {
-    compactions: counter('streambus_compactions_total', 'Completed compaction rounds.', seed)
+    compactions: counter('streambus_compactions_total', 'Completed compaction rounds.', core)
   }),
   ...ownedBy('connections', {
     networkBytesIn: counter(
       'streambus_network_bytes_in_total',
       'Bytes read from client connections, excluding replication.',
-      seed
+      core
     ),
     networkBytesOut: counter(
       'streambus_network_bytes_out_total',
       'Bytes written to client connections, excluding replication. A response counts once it is written in full.',
-      seed
+      core
     ),
     networkRequests: counter(
       'streambus_network_requests_total',
       'Requests read from client connections, excluding replication.',
-      seed
+      core
     ),
     networkErrors: counter(
       'streambus_network_errors_total',
       'Connection resets, framing and parse errors, timeouts and write errors. Excludes Kafka error codes and clean closes.',
-      seed
+      core
     )
   }),
   ...ownedBy('authentication', {
     authenticationAttempts: counter(
       'streambus_authentication_attempts_total',
       'Completed authentication attempts.',
-      seed
+      core
     ),
-    authenticationFailures: counter('streambus_authentication_failures_total', 'Failed authentication attempts.', seed)
+    authenticationFailures: counter('streambus_authentication_failures_total', 'Failed authentication attempts.', core)
   }),
   ...ownedBy('authorization', {
     authorizationChecks: counter(
       'streambus_authorization_checks_total',
       'Authorization decisions, including cached ones.',
-      seed
+      core
     ),
     authorizationDenials: counter(
       'streambus_authorization_denials_total',
       'Authorization decisions that denied access.',
-      seed
+      core
     )
   }),
   ...ownedBy('audit', {
-    auditEventsLogged: counter('streambus_audit_events_logged_total', 'Audit events written to their sink.', seed)
+    auditEventsLogged: counter('streambus_audit_events_logged_total', 'Audit events written to their sink.', core)
   }),
   ...ownedBy('broker', {
     clusterSize: gauge('streambus_cluster_size', 'Registered brokers, including fenced ones.', cluster),
-    clusterLeader: gauge('streambus_cluster_leader', '1 on the active controller, 0 elsewhere.', seed),
-    raftTerm: gauge('streambus_raft_term', 'Term of the metadata quorum as this broker knows it.', seed),
+    clusterLeader: gauge('streambus_cluster_leader', '1 on the active controller, 0 elsewhere.', core),
+    raftTerm: gauge('streambus_raft_term', 'Term of the metadata quorum as this broker knows it.', core),
     raftCommitIndex: gauge(
       'streambus_raft_commit_index',
       'Commit index of the metadata log as this broker knows it.',
-      seed
+      core
     )
   }),
   ...ownedBy('schemas', {
     schemasRegistered: counter('streambus_schemas_registered_total', 'Schema ids assigned.', owner),
-    schemaValidations: counter('streambus_schema_validations_total', 'Schema compatibility and id checks.', seed),
-    schemaValidationErrors: counter('streambus_schema_validation_errors_total', 'Schema checks that failed.', seed)
+    schemaValidations: counter('streambus_schema_validations_total', 'Schema compatibility and id checks.', core),
+    schemaValidationErrors: counter('streambus_schema_validation_errors_total', 'Schema checks that failed.', core)
   })
 }

@@ -19,8 +19,8 @@ export function escapeLabel(value: string): string {
  * formats can escape. A literal backslash that looks like such an escape is escaped too, to keep values distinct.
  */
 function escapeControls(value: string): string {
-  const unambiguous = value.replace(/\\(?=x[0-9a-f]{2})/g, '\\x5c')
-  return unambiguous.replace(/\p{Cc}/gu, character => {
+  const escapedValue = value.replace(/\\(?=x[0-9a-f]{2})/g, '\\x5c')
+  return escapedValue.replace(/\p{Cc}/gu, character => {
     return character === '\n' ? character : `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
   })
 }
@@ -34,16 +34,16 @@ export function labelText(labels: Readonly<Record<string, string>>): string {
 
 /** The name and labels for each line of a cell, in the order of the snapshot's values. */
 export function prefixesOf(name: string, labels: string, cell: Cell): readonly string[] {
-  const plain = labels === '' ? '' : `{${labels}}`
+  const labelBlock = labels === '' ? '' : `{${labels}}`
   if (cell instanceof Histogram) {
-    const before = labels === '' ? '{' : `{${labels},`
+    const labelPrefix = labels === '' ? '{' : `{${labels},`
     const bounds = [...cell.bounds.map(formatBound), '+Inf']
-    const buckets = bounds.map(bound => `${name}_bucket${before}le="${bound}"} `)
-    return [...buckets, `${name}_sum${plain} `, `${name}_count${plain} `]
+    const buckets = bounds.map(bound => `${name}_bucket${labelPrefix}le="${bound}"} `)
+    return [...buckets, `${name}_sum${labelBlock} `, `${name}_count${labelBlock} `]
   }
   if (cell instanceof Summary) {
     const quantiles = SUMMARY_QUANTILES.map(quantile => `${name}{quantile="${quantile}"} `)
     return [...quantiles, `${name}_sum `, `${name}_count `]
   }
-  return [`${name}${plain} `]
+  return [`${name}${labelBlock} `]
 }

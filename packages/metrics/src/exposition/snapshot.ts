@@ -29,35 +29,35 @@ export class Snapshots {
     this.#cells = cells
   }
 
-  /** All metrics at this moment. Without compatibility names if they are not wanted. */
+  /** Takes a snapshot of all metrics, with or without the compatibility metrics. */
   take(withCompatibility: boolean): readonly MetricSnapshot[] {
-    const taken: MetricSnapshot[] = []
+    const snapshots: MetricSnapshot[] = []
     for (const [key, definition] of Object.entries(catalogue) as [MetricKey, Definition][]) {
       if (definition.stability === 'compat' && !withCompatibility) continue
       const series = this.#seriesOf(key, definition)
-      taken.push({ definition, series, ...valuesOf(series) })
+      snapshots.push({ definition, series, ...valuesOf(series) })
     }
-    return taken
+    return snapshots
   }
 
   #seriesOf(key: MetricKey, definition: Definition): readonly Child<Cell>[] {
     const holder: Cell | Family<Cell> = this.#cells[key]
     if (holder instanceof Family && holder.size > 0) return [...holder.children()]
     if (holder instanceof Family && definition.whenEmpty === null) return []
-    let single = this.#singleSeries.get(key)
-    if (single === undefined) {
-      single = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
-      this.#singleSeries.set(key, single)
+    let child = this.#singleSeries.get(key)
+    if (child === undefined) {
+      child = holder instanceof Family ? zeroOf(definition) : { labels: NO_LABELS, cell: holder, prefixes: null }
+      this.#singleSeries.set(key, child)
     }
-    return [single]
+    return [child]
   }
 }
 
 /** The placeholder series of an empty family, so that queries return zero instead of no data. */
-function zeroOf({ name, labels, whenEmpty, buckets: set }: Definition): Child<Cell> {
+function zeroOf({ name, labels, whenEmpty, buckets: bucketSet }: Definition): Child<Cell> {
   assert(labels.length === whenEmpty?.length, `${name}: one value per label`)
-  const pairs = Object.fromEntries(labels.map((label, at) => [label, whenEmpty[at] as string]))
-  const cell = set === null ? new Gauge() : new Histogram(buckets[set])
+  const pairs = Object.fromEntries(labels.map((label, index) => [label, whenEmpty[index] as string]))
+  const cell = bucketSet === null ? new Gauge() : new Histogram(buckets[bucketSet])
   return { labels: pairs, cell, prefixes: null }
 }
 
@@ -73,14 +73,14 @@ function valuesOf(series: readonly Child<Cell>[]): Pick<MetricSnapshot, 'values'
 }
 
 function addHistogram(cell: Histogram, values: number[], exemplars: Map<number, Exemplar>): void {
-  let cumulated = 0
+  let cumulativeCount = 0
   for (let bucket = 0; bucket < cell.counts.length; bucket++) {
-    cumulated += cell.counts[bucket] as number
+    cumulativeCount += cell.counts[bucket] as number
     const exemplar = cell.exemplarOf(bucket)
     if (exemplar !== undefined) exemplars.set(values.length, exemplar)
-    values.push(cumulated)
+    values.push(cumulativeCount)
   }
-  values.push(cell.sum, cumulated)
+  values.push(cell.sum, cumulativeCount)
 }
 
 /** A placeholder that gives every series its type. The values are in `Listing.values`. */
@@ -102,7 +102,7 @@ export class Listing implements MetricSnapshot {
   add(labelValues: readonly string[], value: number): void {
     const { name, labels: names } = this.definition
     assert(labelValues.length === names.length, `${name}: one value per label`)
-    const labels = Object.fromEntries(names.map((label, at) => [label, labelValues[at] as string]))
+    const labels = Object.fromEntries(names.map((label, index) => [label, labelValues[index] as string]))
     this.series.push({ labels, cell: GAUGE, prefixes: null })
     this.values.push(value)
   }

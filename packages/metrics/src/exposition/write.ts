@@ -11,7 +11,7 @@ export const CONTENT_TYPES: Record<Format, string> = {
   openmetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8'
 }
 
-/** Further entries of the header are ignored. */
+/** The maximum number of media ranges that are read from an Accept header. */
 const RANGES_MAX = 32
 
 /** Selects OpenMetrics only if the header prefers a supported version of it. The default is text, which suits curl. */
@@ -21,13 +21,14 @@ export function negotiate(accept: string | undefined): Format {
   for (const range of (accept ?? '').split(',', RANGES_MAX)) {
     const [type = '', ...parameters] = range.split(';').map(part => part.trim().toLowerCase())
     const quality = qualityOf(parameters)
-    if (type === 'application/openmetrics-text' && isVersion(parameters)) openmetrics = Math.max(openmetrics, quality)
+    if (type === 'application/openmetrics-text' && isSupportedVersion(parameters))
+      openmetrics = Math.max(openmetrics, quality)
     else if (type === 'text/plain') text = Math.max(text, quality)
   }
   return openmetrics > 0 && openmetrics > text ? 'openmetrics' : 'text'
 }
 
-function isVersion(parameters: readonly string[]): boolean {
+function isSupportedVersion(parameters: readonly string[]): boolean {
   const version = parameters.find(parameter => parameter.startsWith('version='))
   return version === undefined || version === 'version=1.0.0' || version === 'version="1.0.0"'
 }
@@ -54,14 +55,14 @@ export function* writeSnapshot(
   for (const metric of metrics) {
     const { definition, series, values, exemplars } = metric
     parts.push(headOf(metric, format))
-    let at = 0
+    let valueIndex = 0
     for (const each of series) {
       each.prefixes ??= prefixesOf(definition.name, labelText(each.labels), each.cell)
       for (const prefix of each.prefixes) {
-        const exemplar = format === 'openmetrics' ? exemplars?.get(at) : undefined
+        const exemplar = format === 'openmetrics' ? exemplars?.get(valueIndex) : undefined
         parts.push(
           prefix,
-          formatValue(values[at++] as number),
+          formatValue(values[valueIndex++] as number),
           exemplar === undefined ? '' : formatExemplar(exemplar),
           '\n'
         )

@@ -40,14 +40,14 @@ async function* gzipParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
     throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
 }
 
-/** Node stops after the first frame. */
+/** Uses one stream per frame, because Node's decompressor stops after the first frame. */
 async function* zstdParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
-  let at = 0
-  for (let frames = 0; at < bytes.length; frames++) {
+  let position = 0
+  for (let frames = 0; position < bytes.length; frames++) {
     if (frames === ZSTD_FRAMES_MAX) throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
     const stream = zlib().createZstdDecompress({ chunkSize: PART_BYTES })
-    yield* partsOf('zstd', stream, bytes.subarray(at))
-    at += stream.bytesWritten
+    yield* partsOf('zstd', stream, bytes.subarray(position))
+    position += stream.bytesWritten
   }
 }
 

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 /** One LZ4 block (https://github.com/lz4/lz4/blob/dev/doc/lz4_Block_format.md), without length or checksum. */
 export interface Lz4Blocks {
   compress(bytes: Buffer): Buffer
-  /** At most `outputBytesMax` bytes; throws on more and on bad input. */
+  /** Throws if the block is invalid, or decompresses to more than `outputBytesMax` bytes. */
   decompress(block: Buffer, outputBytesMax: number): Buffer
 }
 
@@ -30,10 +30,10 @@ export function nativeLz4(): Lz4Blocks {
     // The package puts the uncompressed length in front; frames do not have it.
     compress: bytes => native.compressSync(bytes).subarray(4),
     decompress: (block, outputBytesMax) => {
-      const prefixed = Buffer.allocUnsafe(block.length + 4)
-      prefixed.writeUInt32LE(outputBytesMax)
-      block.copy(prefixed, 4)
-      return native.uncompressSync(prefixed)
+      const sizePrefixedBlock = Buffer.allocUnsafe(block.length + 4)
+      sizePrefixedBlock.writeUInt32LE(outputBytesMax)
+      block.copy(sizePrefixedBlock, 4)
+      return native.uncompressSync(sizePrefixedBlock)
     }
   }
 }
@@ -127,7 +127,7 @@ function compressBlock(bytes: Buffer): Buffer {
     const candidate = positions[slot] as number
     positions[slot] = at
     if (candidate < 0 || at - candidate > OFFSET_MAX || bytes.readInt32LE(candidate) !== word) {
-      // Steps grow where nothing matches, so that incompressible bytes cost little.
+      // The step size grows with consecutive misses, so that incompressible data is skipped quickly.
       at += 1 + (misses++ >>> 6)
       continue
     }
@@ -141,17 +141,17 @@ function compressBlock(bytes: Buffer): Buffer {
 }
 
 interface Sequence {
-  /** Literals go from here to `at`. */
+  /** The start of the literals, which end at `at`. */
   readonly anchor: number
   readonly at: number
   readonly offset: number
   readonly matchBytes: number
 }
 
-function endOfMatch(bytes: Buffer, earlier: number, later: number): number {
+function endOfMatch(bytes: Buffer, matchPosition: number, inputPosition: number): number {
   const end = bytes.length - LAST_LITERALS
-  let at = later
-  let from = earlier
+  let at = inputPosition
+  let from = matchPosition
   while (at < end && bytes[at] === bytes[from]) {
     at++
     from++

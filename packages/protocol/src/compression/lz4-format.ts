@@ -37,16 +37,16 @@ export function lz4ProblemForJava(bytes: Buffer): string | null {
   if (isLinked) {
     return 'the blocks of the LZ4 frame are linked, which Java clients cannot read; compress with independent blocks'
   }
-  for (let at = endOfFrame(bytes, 0).end; at >= 0 && at + FRAME_BYTES_MIN <= bytes.length; ) {
-    const { end, isEmpty } = endOfFrame(bytes, at)
+  for (let position = endOfFrame(bytes, 0).end; position >= 0 && position + FRAME_BYTES_MIN <= bytes.length; ) {
+    const { end, isEmpty } = endOfFrame(bytes, position)
     if (!isEmpty) return 'Java clients read the first of several LZ4 frames only; write all records into one'
-    at = end
+    position = end
   }
   return null
 }
 
 const FLAGS_AT = 4
-/** Magic, flags, block size, header checksum; or magic and length of a skippable one. */
+/** The smallest frame header: magic, flags, block size and checksum. A skippable frame's header is longer. */
 const FRAME_BYTES_MIN = 7
 const LENGTH_BITS = 0x7fffffff
 
@@ -57,14 +57,15 @@ function endOfFrame(bytes: Buffer, start: number): { readonly end: number; reado
   }
   if (!isLz4Frame(bytes, start)) return { end: -1, isEmpty: true }
   const flags = bytes[start + FLAGS_AT] as number
-  const has = (flag: number, byteCount: number): number => ((flags & flag) === 0 ? 0 : byteCount)
-  const blocksAt = start + FRAME_BYTES_MIN + has(Lz4Flags.CONTENT_SIZE, 8) + has(Lz4Flags.DICTIONARY, 4)
-  let at = blocksAt
-  while (at + 4 <= bytes.length) {
-    const word = bytes.readUInt32LE(at)
-    at += 4
-    if (word === 0) return { end: at + has(Lz4Flags.CONTENT_CHECKSUM, 4), isEmpty: at === blocksAt + 4 }
-    at += (word & LENGTH_BITS) + has(Lz4Flags.BLOCK_CHECKSUM, 4)
+  const sizeIfSet = (flag: number, byteCount: number): number => ((flags & flag) === 0 ? 0 : byteCount)
+  const blocksAt = start + FRAME_BYTES_MIN + sizeIfSet(Lz4Flags.CONTENT_SIZE, 8) + sizeIfSet(Lz4Flags.DICTIONARY, 4)
+  let position = blocksAt
+  while (position + 4 <= bytes.length) {
+    const word = bytes.readUInt32LE(position)
+    position += 4
+    if (word === 0)
+      return { end: position + sizeIfSet(Lz4Flags.CONTENT_CHECKSUM, 4), isEmpty: position === blocksAt + 4 }
+    position += (word & LENGTH_BITS) + sizeIfSet(Lz4Flags.BLOCK_CHECKSUM, 4)
   }
-  return { end: -1, isEmpty: at === blocksAt }
+  return { end: -1, isEmpty: position === blocksAt }
 }

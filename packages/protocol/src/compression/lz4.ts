@@ -11,8 +11,8 @@ const VERSION_BITS = 0x40
 /** Set in a block's length field if the block is uncompressed. */
 const STORED_BIT = 0x80000000
 /** The frame header that Java clients write: independent blocks of 64 KiB, no checksums. */
-const WRITTEN_HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
-const WRITTEN_BLOCK_BYTES = 64 * 1024
+const JAVA_FRAME_HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
+const JAVA_BLOCK_BYTES = 64 * 1024
 /** LZ4's maximum compression ratio: one length byte adds 255 output bytes. The slack covers tiny blocks. */
 const RATIO_MAX = 255
 const RATIO_SLACK_BYTES = 64
@@ -26,16 +26,16 @@ interface FrameHeader {
   readonly blockBytesMax: number
 }
 
-let loaded: Lz4Blocks | undefined
+let cachedCodec: Lz4Blocks | undefined
 
-/** One frame as Java clients write it. */
+/** Compresses into a single frame, in the format that Java clients write. */
 export function lz4Compress(bytes: Buffer, blocks = loadLz4()): Buffer {
-  const parts: Buffer[] = [WRITTEN_HEADER]
-  for (let at = 0; at < bytes.length; at += WRITTEN_BLOCK_BYTES) {
-    const plain = bytes.subarray(at, at + WRITTEN_BLOCK_BYTES)
-    const compressed = blocks.compress(plain)
-    const isStored = compressed.length >= plain.length
-    parts.push(uint32(isStored ? (plain.length | STORED_BIT) >>> 0 : compressed.length), isStored ? plain : compressed)
+  const parts: Buffer[] = [JAVA_FRAME_HEADER]
+  for (let at = 0; at < bytes.length; at += JAVA_BLOCK_BYTES) {
+    const input = bytes.subarray(at, at + JAVA_BLOCK_BYTES)
+    const block = blocks.compress(input)
+    const isStored = block.length >= input.length
+    parts.push(uint32(isStored ? (input.length | STORED_BIT) >>> 0 : block.length), isStored ? input : block)
   }
   parts.push(uint32(0))
   return Buffer.concat(parts)
@@ -60,20 +60,20 @@ export function* lz4Blocks(bytes: Buffer, blocks = loadLz4()): Generator<Buffer,
 }
 
 function loadLz4(): Lz4Blocks {
-  if (loaded !== undefined) return loaded
+  if (cachedCodec !== undefined) return cachedCodec
   try {
-    loaded = nativeLz4()
+    cachedCodec = nativeLz4()
   } catch {
-    loaded = javascriptLz4()
+    cachedCodec = javascriptLz4()
   }
-  return loaded
+  return cachedCodec
 }
 
 class FrameReader {
   readonly #bytes: Buffer
   readonly #output: OutputBuffer
   readonly #blocks: Lz4Blocks
-  #at = 0
+  #position = 0
 
   constructor(bytes: Buffer, output: OutputBuffer, blocks: Lz4Blocks) {
     this.#bytes = bytes
@@ -82,7 +82,7 @@ class FrameReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length
+    return this.#position === this.#bytes.length
   }
 
   *blocksOfFrame(): Generator<Buffer, void> {
@@ -115,7 +115,7 @@ class FrameReader {
   }
 
   #header(): FrameHeader {
-    const start = this.#at
+    const start = this.#position
     const flags = this.#bytes[this.#take(1)] as number
     const sizes = this.#bytes[this.#take(1)] as number
     if ((flags & 0xc0) !== VERSION_BITS || (flags & Lz4Flags.RESERVED) !== 0)
@@ -128,8 +128,8 @@ class FrameReader {
       contentBytes = this.#uint32() + this.#uint32() * 2 ** 32
       if (contentBytes > this.#output.bytesLeft) this.#output.reserve(contentBytes)
     }
-    const expected = (xxhash32(this.#bytes, start, this.#at) >>> 8) & 0xff
-    if (this.#bytes[this.#take(1)] !== expected) throw corrupt('wrong header checksum')
+    const expectedChecksum = (xxhash32(this.#bytes, start, this.#position) >>> 8) & 0xff
+    if (this.#bytes[this.#take(1)] !== expectedChecksum) throw corrupt('wrong header checksum')
     return {
       isIndependent: (flags & Lz4Flags.INDEPENDENT) !== 0,
       hasBlockChecksums: (flags & Lz4Flags.BLOCK_CHECKSUM) !== 0,
@@ -201,11 +201,11 @@ class FrameReader {
     return this.#bytes.readUInt32LE(this.#take(4))
   }
 
-  /** Moves on by `count` bytes and returns where they begin. */
+  /** Consumes `count` bytes and returns their start position. */
   #take(count: number): number {
-    const at = this.#at
+    const at = this.#position
     if (at + count > this.#bytes.length) throw corrupt(`truncated at byte ${this.#bytes.length}`)
-    this.#at = at + count
+    this.#position = at + count
     return at
   }
 }

@@ -16,12 +16,12 @@ export class OutputBuffer {
 
   /** Ensures capacity for `count` more bytes. Throws DecompressedTooLarge. */
   reserve(count: number): void {
-    const needed = this.length + count
-    if (needed > this.#bytesMax) throw new DecompressedTooLarge(this.#codec, this.#bytesMax)
-    if (needed <= this.bytes.length) return
-    const grown = Buffer.allocUnsafe(Math.min(Math.max(needed, this.bytes.length * 2), this.#bytesMax))
-    this.bytes.copy(grown, 0, 0, this.length)
-    this.bytes = grown
+    const requiredBytes = this.length + count
+    if (requiredBytes > this.#bytesMax) throw new DecompressedTooLarge(this.#codec, this.#bytesMax)
+    if (requiredBytes <= this.bytes.length) return
+    const newBuffer = Buffer.allocUnsafe(Math.min(Math.max(requiredBytes, this.bytes.length * 2), this.#bytesMax))
+    this.bytes.copy(newBuffer, 0, 0, this.length)
+    this.bytes = newBuffer
   }
 
   append(source: Buffer): void {

@@ -5,7 +5,7 @@ import { CorruptCompressedData, DecompressedTooLarge } from './compression-error
 /** A codec for raw snappy blocks. Both methods throw on invalid input. */
 export interface SnappyBlocks {
   compress(bytes: Buffer): Buffer
-  /** The caller has read the block's length and allows that many bytes. */
+  /** The caller must first check the block's declared length against its output limit. */
   decompress(block: Buffer): Buffer
 }
 
@@ -20,7 +20,7 @@ const XERIAL_BLOCK_BYTES = 32 * 1024
 /** Snappy's maximum compression ratio: a three-byte element copies 64 bytes. */
 const RATIO_MAX = 22
 
-let loaded: SnappyBlocks | undefined
+let cachedCodec: SnappyBlocks | undefined
 
 export function snappyCompress(bytes: Buffer, blocks = loadSnappy()): Buffer {
   const header = Buffer.alloc(XERIAL_HEADER_BYTES)
@@ -28,8 +28,8 @@ export function snappyCompress(bytes: Buffer, blocks = loadSnappy()): Buffer {
   header.writeInt32BE(XERIAL_VERSION, 8)
   header.writeInt32BE(XERIAL_VERSION, 12)
   const parts: Buffer[] = [header]
-  for (let at = 0; at < bytes.length; at += XERIAL_BLOCK_BYTES) {
-    const block = blocks.compress(bytes.subarray(at, at + XERIAL_BLOCK_BYTES))
+  for (let position = 0; position < bytes.length; position += XERIAL_BLOCK_BYTES) {
+    const block = blocks.compress(bytes.subarray(position, position + XERIAL_BLOCK_BYTES))
     const length = Buffer.allocUnsafe(4)
     length.writeInt32BE(block.length)
     parts.push(length, block)
@@ -37,26 +37,26 @@ export function snappyCompress(bytes: Buffer, blocks = loadSnappy()): Buffer {
   return Buffer.concat(parts)
 }
 
-/** One raw block, or any number of blocks in snappy-java's framing. */
+/** Decompresses one raw block, or any number of blocks in snappy-java's framing. */
 export function snappyDecompress(bytes: Buffer, outputBytesMax: number, blocks = loadSnappy()): Buffer {
   if (!isXerial(bytes, 0)) {
     checkOutput(uncompressedLength(bytes), outputBytesMax)
     return decompressBlock(bytes, blocks)
   }
-  const views = xerialBlocks(bytes)
+  const rawBlocks = xerialBlocks(bytes)
   let outputBytes = 0
-  for (const block of views) outputBytes += uncompressedLength(block)
+  for (const block of rawBlocks) outputBytes += uncompressedLength(block)
   checkOutput(outputBytes, outputBytesMax)
   const output = Buffer.allocUnsafe(outputBytes)
-  let at = 0
-  for (const block of views) at += decompressBlock(block, blocks).copy(output, at)
+  let position = 0
+  for (const block of rawBlocks) position += decompressBlock(block, blocks).copy(output, position)
   return output
 }
 
 /** Decompresses block by block. Unframed input is a single block, which may expand up to 22 times. */
 export function* snappyBlocks(bytes: Buffer, blocks = loadSnappy()): Generator<Buffer, void> {
-  const views = isXerial(bytes, 0) ? xerialBlocks(bytes) : [bytes]
-  for (const block of views) {
+  const rawBlocks = isXerial(bytes, 0) ? xerialBlocks(bytes) : [bytes]
+  for (const block of rawBlocks) {
     uncompressedLength(block)
     yield decompressBlock(block, blocks)
   }
@@ -67,7 +67,7 @@ export function nativeSnappy(): SnappyBlocks {
     compressSync(bytes: Buffer, options: { copyOutputData: boolean }): Buffer
     uncompressSync(block: Buffer, options: { copyOutputData: boolean }): Buffer
   }
-  // Handing the native memory over instead of copying it costs 4 times as much from 32 KiB on (measured).
+  // From 32 KiB on, an external buffer over the native memory was measured to cost 4 times as much as a copy.
   const options = { copyOutputData: true }
   return {
     compress: bytes => native.compressSync(bytes, options),
@@ -76,11 +76,11 @@ export function nativeSnappy(): SnappyBlocks {
 }
 
 export function javascriptSnappy(): SnappyBlocks {
-  const script = createRequire(import.meta.url)('snappyjs') as {
+  const snappyjs = createRequire(import.meta.url)('snappyjs') as {
     compress(bytes: Buffer): Buffer
   }
   return {
-    compress: bytes => script.compress(bytes),
+    compress: bytes => snappyjs.compress(bytes),
     decompress: block => {
       const { length, from } = blockLength(block)
       const output = Buffer.allocUnsafe(length)
@@ -91,32 +91,35 @@ export function javascriptSnappy(): SnappyBlocks {
 }
 
 function loadSnappy(): SnappyBlocks {
-  if (loaded !== undefined) return loaded
+  if (cachedCodec !== undefined) return cachedCodec
   try {
-    loaded = nativeSnappy()
+    cachedCodec = nativeSnappy()
   } catch {
-    loaded = javascriptSnappy()
+    cachedCodec = javascriptSnappy()
   }
-  return loaded
+  return cachedCodec
 }
 
-function isXerial(bytes: Buffer, at: number): boolean {
-  return bytes.length - at >= XERIAL_HEADER_BYTES && XERIAL_MAGIC.compare(bytes, at, at + XERIAL_MAGIC.length) === 0
+function isXerial(bytes: Buffer, position: number): boolean {
+  return (
+    bytes.length - position >= XERIAL_HEADER_BYTES &&
+    XERIAL_MAGIC.compare(bytes, position, position + XERIAL_MAGIC.length) === 0
+  )
 }
 
 function xerialBlocks(bytes: Buffer): Buffer[] {
   const blocks: Buffer[] = []
-  let at = 0
-  while (at < bytes.length) {
+  let position = 0
+  while (position < bytes.length) {
     // Streams may follow each other, each with its header; snappy-java reads them as one.
-    if (isXerial(bytes, at)) {
-      at += XERIAL_HEADER_BYTES
+    if (isXerial(bytes, position)) {
+      position += XERIAL_HEADER_BYTES
       continue
     }
-    const length = at + 4 <= bytes.length ? bytes.readInt32BE(at) : -1
-    if (length <= 0 || at + 4 + length > bytes.length) throw corrupt(`block length ${length} at byte ${at}`)
-    blocks.push(bytes.subarray(at + 4, at + 4 + length))
-    at += 4 + length
+    const length = position + 4 <= bytes.length ? bytes.readInt32BE(position) : -1
+    if (length <= 0 || position + 4 + length > bytes.length) throw corrupt(`block length ${length} at byte ${position}`)
+    blocks.push(bytes.subarray(position + 4, position + 4 + length))
+    position += 4 + length
   }
   return blocks
 }
@@ -167,33 +170,32 @@ const OFFSET_BYTES = [0, 1, 2, 4]
 const LITERAL_SHORT_MAX = 59
 
 /**
- * One raw snappy block (https://github.com/google/snappy/blob/main/format_description.txt) without the length in front:
- * decompresses `block` from byte `from` on into `output`, which must come out exactly full. For machines without the
- * native package; snappyjs only compresses here, because its decompressor does not end on some bad input. Throws
- * RangeError on bad input.
+ * Decompresses a raw snappy block (https://github.com/google/snappy/blob/main/format_description.txt), starting at
+ * `from`, after its length prefix. The result must fill `output` exactly. This is the fallback for the native package,
+ * because the decompressor of snappyjs hangs on some invalid input. Throws RangeError on invalid input.
  */
 function decompressSnappyBlock(block: Buffer, from: number, output: Buffer): void {
-  let at = from
+  let position = from
   let to = 0
-  while (at < block.length) {
-    const tag = block[at++] as number
+  while (position < block.length) {
+    const tag = block[position++] as number
     const kind = tag & 3
     if (kind === LITERAL) {
       const extraBytes = Math.max((tag >>> 2) - LITERAL_SHORT_MAX, 0)
-      if (at + extraBytes > block.length) throw new RangeError('truncated length field')
-      const count = (extraBytes === 0 ? tag >>> 2 : block.readUIntLE(at, extraBytes)) + 1
-      at += extraBytes
-      if (at + count > block.length) throw new RangeError('literals beyond the block')
+      if (position + extraBytes > block.length) throw new RangeError('truncated length field')
+      const count = (extraBytes === 0 ? tag >>> 2 : block.readUIntLE(position, extraBytes)) + 1
+      position += extraBytes
+      if (position + count > block.length) throw new RangeError('literals beyond the block')
       if (to + count > output.length) throw new RangeError('more output than the block declares')
-      block.copy(output, to, at, at + count)
-      at += count
+      block.copy(output, to, position, position + count)
+      position += count
       to += count
       continue
     }
     const offsetBytes = OFFSET_BYTES[kind] as number
-    if (at + offsetBytes > block.length) throw new RangeError('truncated offset field')
-    let offset = block.readUIntLE(at, offsetBytes)
-    at += offsetBytes
+    if (position + offsetBytes > block.length) throw new RangeError('truncated offset field')
+    let offset = block.readUIntLE(position, offsetBytes)
+    position += offsetBytes
     if (kind === SHORT_COPY) offset |= (tag >>> 5) << 8
     const count = kind === SHORT_COPY ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
     if (offset === 0 || offset > to) throw new RangeError(`offset ${offset} outside the output`)

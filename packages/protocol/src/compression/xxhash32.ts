@@ -7,35 +7,35 @@ const PRIME_5 = 0x165667b1
 
 /** xxHash32 with seed 0, unsigned: the checksum of LZ4 frames. */
 export function xxhash32(bytes: Buffer, start: number, end: number): number {
-  let at = start
+  let position = start
   let hash = PRIME_5
   if (end - start >= 16) {
-    let one = (PRIME_1 + PRIME_2) | 0
-    let two = PRIME_2 | 0
-    let three = 0
-    let four = -PRIME_1 | 0
-    for (; at + 16 <= end; at += 16) {
-      one = round(one, bytes.readInt32LE(at))
-      two = round(two, bytes.readInt32LE(at + 4))
-      three = round(three, bytes.readInt32LE(at + 8))
-      four = round(four, bytes.readInt32LE(at + 12))
+    let acc1 = (PRIME_1 + PRIME_2) | 0
+    let acc2 = PRIME_2 | 0
+    let acc3 = 0
+    let acc4 = -PRIME_1 | 0
+    for (; position + 16 <= end; position += 16) {
+      acc1 = round(acc1, bytes.readInt32LE(position))
+      acc2 = round(acc2, bytes.readInt32LE(position + 4))
+      acc3 = round(acc3, bytes.readInt32LE(position + 8))
+      acc4 = round(acc4, bytes.readInt32LE(position + 12))
     }
-    hash = rotate(one, 1) + rotate(two, 7) + rotate(three, 12) + rotate(four, 18)
+    hash = rotate(acc1, 1) + rotate(acc2, 7) + rotate(acc3, 12) + rotate(acc4, 18)
   }
   hash = (hash + end - start) | 0
-  for (; at + 4 <= end; at += 4) {
-    hash = Math.imul(rotate(hash + Math.imul(bytes.readInt32LE(at), PRIME_3), 17), PRIME_4)
+  for (; position + 4 <= end; position += 4) {
+    hash = Math.imul(rotate(hash + Math.imul(bytes.readInt32LE(position), PRIME_3), 17), PRIME_4)
   }
-  for (; at < end; at++) {
-    hash = Math.imul(rotate(hash + Math.imul(bytes[at] as number, PRIME_5), 11), PRIME_1)
+  for (; position < end; position++) {
+    hash = Math.imul(rotate(hash + Math.imul(bytes[position] as number, PRIME_5), 11), PRIME_1)
   }
   hash = Math.imul(hash ^ (hash >>> 15), PRIME_2)
   hash = Math.imul(hash ^ (hash >>> 13), PRIME_3)
   return (hash ^ (hash >>> 16)) >>> 0
 }
 
-function round(lane: number, word: number): number {
-  return Math.imul(rotate(lane + Math.imul(word, PRIME_2), 13), PRIME_1)
+function round(accumulator: number, word: number): number {
+  return Math.imul(rotate(accumulator + Math.imul(word, PRIME_2), 13), PRIME_1)
 }
 
 function rotate(value: number, bits: number): number {

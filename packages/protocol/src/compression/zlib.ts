@@ -4,12 +4,12 @@ import { CorruptCompressedData, DecompressedTooLarge } from './compression-error
 
 type Zlib = typeof zlibModule
 
-let loaded: Zlib | undefined
+let cachedModule: Zlib | undefined
 
 /** Loads node:zlib on first use, because loading takes 2 ms. */
 export function zlib(): Zlib {
-  loaded ??= process.getBuiltinModule('node:zlib')
-  return loaded
+  cachedModule ??= process.getBuiltinModule('node:zlib')
+  return cachedModule
 }
 
 /** The result of a synchronous zlib call with `info`. `bytesWritten` is the input consumed. */
@@ -69,17 +69,17 @@ export function zstdCompress(bytes: Buffer): Buffer {
 export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
   const frames: Buffer[] = []
   let outputBytes = 0
-  let at = 0
+  let position = 0
   // Node stops after the first frame and ignores what follows, frames and garbage alike.
   do {
     if (frames.length === ZSTD_FRAMES_MAX)
       throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
-    const { buffer, engine } = decompressFrame(bytes.subarray(at), outputBytesMax)
-    at += engine.bytesWritten
+    const { buffer, engine } = decompressFrame(bytes.subarray(position), outputBytesMax)
+    position += engine.bytesWritten
     outputBytes += buffer.length
     if (outputBytes > outputBytesMax) throw new DecompressedTooLarge('zstd', outputBytesMax)
     frames.push(buffer)
-  } while (at < bytes.length)
+  } while (position < bytes.length)
   return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames, outputBytes)
 }
 

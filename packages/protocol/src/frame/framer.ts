@@ -30,8 +30,8 @@ export function checkFrameLength(length: number, lengthMax: number): void {
 }
 
 /** Smaller chunks are coalesced, so that a peer that sends single bytes does not cost one object per byte. */
-const GATHER_BYTES = 1024
-const GATHER_CHUNK_BYTES = 8192
+const COALESCE_BELOW_BYTES = 1024
+const COALESCE_BUFFER_BYTES = 8192
 
 /**
  * Buffers only the bytes that have arrived, and never allocates for a declared length. A frame that lies within one
@@ -39,12 +39,12 @@ const GATHER_CHUNK_BYTES = 8192
  */
 export class Framer {
   readonly #frameBytesMax: number
-  readonly #pending: Buffer[] = []
+  readonly #pendingChunks: Buffer[] = []
   #pendingBytes = 0
-  /** Length of the frame that `#pending` begins with; −1 while its four length bytes are incomplete. */
+  /** The length of the buffered frame; −1 while its length prefix is incomplete. */
   #frameBytes = -1
   /** The used bytes of the last pending chunk if it is a coalescing buffer; otherwise −1. */
-  #gathered = -1
+  #coalescedBytes = -1
 
   constructor(frameBytesMax: number) {
     this.#frameBytesMax = frameBytesMax
@@ -55,7 +55,7 @@ export class Framer {
     return this.#pendingBytes
   }
 
-  /** Takes what arrived and returns the frames it completes, without their length bytes. Throws FrameError. */
+  /** Adds a received chunk and returns the frames that it completes, without length prefixes. Throws FrameError. */
   push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = []
     let rest = this.#pendingBytes === 0 ? chunk : this.#complete(chunk, frames)
@@ -66,11 +66,11 @@ export class Framer {
       frames.push(rest.subarray(FRAME_LENGTH_BYTES, end))
       rest = rest.subarray(end)
     }
-    if (rest.length > 0) this.#keep(rest)
+    if (rest.length > 0) this.#append(rest)
     return frames
   }
 
-  /** Uses `chunk` to finish the pending frame; returns what is left of it. */
+  /** Uses `chunk` to finish the pending frame; returns the rest of the chunk. */
   #complete(chunk: Buffer, frames: Buffer[]): Buffer {
     let rest = chunk
     if (this.#frameBytes === -1) {
@@ -87,51 +87,57 @@ export class Framer {
   }
 
   #take(chunk: Buffer, byteCount: number): Buffer {
-    this.#keep(chunk.subarray(0, byteCount))
+    this.#append(chunk.subarray(0, byteCount))
     return chunk.subarray(byteCount)
   }
 
-  #keep(bytes: Buffer): void {
+  #append(bytes: Buffer): void {
     if (bytes.length === 0) return
     if (this.#pendingBytes === 0 && bytes.length >= FRAME_LENGTH_BYTES) this.#frameBytes = bytes.readInt32BE(0)
     this.#pendingBytes += bytes.length
-    if (bytes.length < GATHER_BYTES) return this.#gather(bytes)
+    if (bytes.length < COALESCE_BELOW_BYTES) return this.#coalesce(bytes)
     this.#seal()
-    this.#pending.push(bytes)
+    this.#pendingChunks.push(bytes)
   }
 
-  #gather(bytes: Buffer): void {
-    const last = this.#pending.at(-1)
-    if (last === undefined || this.#gathered === -1 || this.#gathered + bytes.length > last.length) {
+  #coalesce(bytes: Buffer): void {
+    const lastChunk = this.#pendingChunks.at(-1)
+    if (
+      lastChunk === undefined ||
+      this.#coalescedBytes === -1 ||
+      this.#coalescedBytes + bytes.length > lastChunk.length
+    ) {
       this.#seal()
-      const own = Buffer.allocUnsafe(GATHER_CHUNK_BYTES)
-      this.#pending.push(own)
-      bytes.copy(own)
-      this.#gathered = bytes.length
+      const buffer = Buffer.allocUnsafe(COALESCE_BUFFER_BYTES)
+      this.#pendingChunks.push(buffer)
+      bytes.copy(buffer)
+      this.#coalescedBytes = bytes.length
       return
     }
-    bytes.copy(last, this.#gathered)
-    this.#gathered += bytes.length
+    bytes.copy(lastChunk, this.#coalescedBytes)
+    this.#coalescedBytes += bytes.length
   }
 
   /** Trims the coalescing buffer to its used length. */
   #seal(): void {
-    if (this.#gathered === -1) return
-    const last = this.#pending.pop() as Buffer
-    this.#pending.push(last.subarray(0, this.#gathered))
-    this.#gathered = -1
+    if (this.#coalescedBytes === -1) return
+    const lastChunk = this.#pendingChunks.pop() as Buffer
+    this.#pendingChunks.push(lastChunk.subarray(0, this.#coalescedBytes))
+    this.#coalescedBytes = -1
   }
 
   #join(): Buffer {
     this.#seal()
-    return this.#pending.length === 1 ? (this.#pending[0] as Buffer) : Buffer.concat(this.#pending, this.#pendingBytes)
+    return this.#pendingChunks.length === 1
+      ? (this.#pendingChunks[0] as Buffer)
+      : Buffer.concat(this.#pendingChunks, this.#pendingBytes)
   }
 
   #clear(): void {
-    this.#pending.length = 0
+    this.#pendingChunks.length = 0
     this.#pendingBytes = 0
     this.#frameBytes = -1
-    this.#gathered = -1
+    this.#coalescedBytes = -1
   }
 
   #lengthAt(bytes: Buffer): number {

@@ -46,7 +46,7 @@ function write<Res>(frame: ResponseFrame<Res>): WireWriter {
   return writer
 }
 
-/** The body of a response in steps, for `encodeResponseAround`. Throws as `encodeResponseFrame` does. */
+/** Encodes a response body incrementally, for `encodeResponseAround`. Throws as `encodeResponseFrame` does. */
 export function* encodeResponseBody<Res>(
   response: MessageCodec<Res>,
   version: number,

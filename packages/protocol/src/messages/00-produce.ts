@@ -70,5 +70,5 @@ export const produceResponse = responseTo(produceRequest, [
 ])
 export type ProduceResponse = Message<typeof produceResponse>
 
-// librdkafka up to 2.11.0 sends uncompressed unless 0 is advertised; Kafka does the same (KAFKA-18659).
+// Advertises v0, as Kafka does, because librdkafka up to 2.11.0 otherwise disables compression (KAFKA-18659).
 export const produceApi = api(0, produceRequest, produceResponse, { advertised: { min: 0, max: 13 }, namesUntil: 12 })

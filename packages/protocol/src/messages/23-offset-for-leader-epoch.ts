@@ -1,7 +1,7 @@
 // Tables of the OffsetForLeaderEpoch request and response.
 import { api, array, int16, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
-/** Where an epoch ended, for truncation and log-loss detection. Replica −2 is a debugging consumer, −1 a consumer. */
+/** Requests a leader epoch's end offset, to detect truncation. Replica id −1 is a consumer, −2 a debugging client. */
 export const offsetForLeaderEpochRequest = message({
   name: 'OffsetForLeaderEpochRequest',
   versions: '2-4',

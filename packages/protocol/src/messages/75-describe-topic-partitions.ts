@@ -13,7 +13,7 @@ import {
   uuid
 } from '../schema/index.ts'
 
-/** Metadata page by page: at most `responsePartitionLimit` partitions from the cursor on (KIP-966). */
+/** Requests paginated metadata: at most `responsePartitionLimit` partitions from the cursor on (KIP-966). */
 export const describeTopicPartitionsRequest = message({
   name: 'DescribeTopicPartitionsRequest',
   versions: '0',

@@ -23,7 +23,9 @@ const exportMetadataRequest = message({
 })
 export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
 
-/** Partitions are in index order. `records` are the encoded metadata records, secrets included; empty if not wanted. */
+/**
+ * Partitions are in index order. `records` are the encoded metadata records, secrets included; empty unless requested.
+ */
 const exportMetadataResponse = responseTo(exportMetadataRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode'),

@@ -19,7 +19,7 @@ export const joinGroupRequest = message({
 })
 export type JoinGroupRequest = Message<typeof joinGroupRequest>
 
-/** Only the leader gets the members. */
+/** Only the group leader receives the member list. */
 export const joinGroupResponse = responseTo(joinGroupRequest, [
   int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
   int16('errorCode'),
@@ -61,7 +61,7 @@ export type HeartbeatResponse = Message<typeof heartbeatResponse>
 
 export const heartbeatApi = api(12, heartbeatRequest, heartbeatResponse)
 
-/** One member up to version 2; many from 3, by member id or by instance id. */
+/** Removes one member up to version 2. From version 3 it removes several, by member id or instance id. */
 export const leaveGroupRequest = message({
   name: 'LeaveGroupRequest',
   versions: '0-5',

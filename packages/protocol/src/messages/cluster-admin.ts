@@ -1,7 +1,7 @@
 // Message tables of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
 import { api, array, boolean, int8, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
-/** Null partitions mean all. `electionType` 0 elects the preferred replica, 1 any live one where there is no leader. */
+/** Null `topicPartitions` selects all partitions. `electionType` 0 is a preferred election, and 1 an unclean one. */
 export const electLeadersRequest = message({
   name: 'ElectLeadersRequest',
   versions: '0-2',
@@ -44,7 +44,7 @@ export const updateFeaturesRequest = message({
 })
 export type UpdateFeaturesRequest = Message<typeof updateFeaturesRequest>
 
-/** All features have changed, or none. */
+/** The update is atomic: either all features change, or none does. */
 export const updateFeaturesResponse = responseTo(updateFeaturesRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode'),
@@ -71,7 +71,7 @@ export const describeClusterRequest = message({
 })
 export type DescribeClusterRequest = Message<typeof describeClusterRequest>
 
-/** The brokers, and −1 for a controller that is not known. */
+/** Lists the brokers. `controllerId` is −1 if the controller is unknown. */
 export const describeClusterResponse = responseTo(describeClusterRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode'),

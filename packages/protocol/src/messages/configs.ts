@@ -102,7 +102,7 @@ export type IncrementalAlterConfigsResponse = Message<typeof incrementalAlterCon
 
 export const incrementalAlterConfigsApi = api(44, incrementalAlterConfigsRequest, incrementalAlterConfigsResponse)
 
-/** Version 0 asks for client metrics resources only; from 1 the types to list, none meaning all (KIP-1142). */
+/** Version 0 lists only client metrics resources. Version 1 filters by type; an empty list selects all (KIP-1142). */
 export const listConfigResourcesRequest = message({
   name: 'ListConfigResourcesRequest',
   versions: '0-1',

@@ -14,7 +14,9 @@ import {
   uuid
 } from '../schema/index.ts'
 
-/** Epoch 0 joins, −1 leaves, −2 leaves for a while (static members). Null: as in the last heartbeat (KIP-848). */
+/**
+ * Member epoch 0 joins, −1 leaves, and −2 is a static member's temporary leave. Null fields are unchanged (KIP-848).
+ */
 export const consumerGroupHeartbeatRequest = message({
   name: 'ConsumerGroupHeartbeatRequest',
   versions: '0-1',
@@ -51,7 +53,7 @@ export type ConsumerGroupHeartbeatResponse = Message<typeof consumerGroupHeartbe
 
 export const consumerGroupHeartbeatApi = api(68, consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse)
 
-/** Groups of the consumer protocol (KIP-848). */
+/** Describes groups of the consumer protocol (KIP-848). */
 export const consumerGroupDescribeRequest = message({
   name: 'ConsumerGroupDescribeRequest',
   versions: '0-1',

@@ -44,7 +44,7 @@ export const listGroupsRequest = message({
 })
 export type ListGroupsRequest = Message<typeof listGroupsRequest>
 
-/** The groups whose coordinator this broker is. */
+/** Lists the groups that this broker coordinates. */
 export const listGroupsResponse = responseTo(listGroupsRequest, [
   int32('throttleTimeMs', { since: 1, fallback: 0, ignorable: true }),
   int16('errorCode'),

@@ -26,7 +26,7 @@ export const describeLogDirsRequest = message({
 })
 export type DescribeLogDirsRequest = Message<typeof describeLogDirsRequest>
 
-/** −1 total or usable bytes mean: not known. */
+/** `totalBytes` and `usableBytes` are −1 if unknown. */
 export const describeLogDirsResponse = responseTo(describeLogDirsRequest, [
   int32('throttleTimeMs', { fallback: 0 }),
   int16('errorCode', { since: 3, ignorable: true }),

@@ -1,7 +1,7 @@
 // Message tables of SaslHandshake (17) and SaslAuthenticate (36).
 import { api, array, bytes, int16, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 
-/** After version 0 the tokens follow without headers, after version 1 in SaslAuthenticate requests (KIP-152). */
+/** SASL tokens follow a v0 handshake without Kafka headers, and a v1 handshake in SaslAuthenticate (KIP-152). */
 export const saslHandshakeRequest = message({
   name: 'SaslHandshakeRequest',
   versions: '0-1',
@@ -26,7 +26,7 @@ export const saslAuthenticateRequest = message({
 })
 export type SaslAuthenticateRequest = Message<typeof saslAuthenticateRequest>
 
-/** Version 1 says after how many ms the client has to authenticate again (KIP-368). */
+/** Version 1 adds the session lifetime, within which the client must re-authenticate (KIP-368). */
 export const saslAuthenticateResponse = responseTo(saslAuthenticateRequest, [
   int16('errorCode'),
   string('errorMessage', { nullable: '0+' }),

@@ -28,7 +28,7 @@ export const describeUserScramCredentialsApi = api(
   describeUserScramCredentialsResponse
 )
 
-/** The password stays with the client, which sends what SCRAM derives from it. */
+/** The client sends the salted password, never the plaintext. */
 export const alterUserScramCredentialsRequest = message({
   name: 'AlterUserScramCredentialsRequest',
   versions: '0',

@@ -33,7 +33,7 @@ export const createTopicsRequest = message({
 })
 export type CreateTopicsRequest = Message<typeof createTopicsRequest>
 
-/** From version 5 it shows the configuration that the topic got, from 7 its id. */
+/** Includes the new topic's configuration from version 5, and its id from version 7. */
 export const createTopicsResponse = responseTo(createTopicsRequest, [
   int32('throttleTimeMs', { since: 2, fallback: 0, ignorable: true }),
   array('topics', [
@@ -61,7 +61,7 @@ export type CreateTopicsResponse = Message<typeof createTopicsResponse>
 
 export const createTopicsApi = api(19, createTopicsRequest, createTopicsResponse)
 
-/** Names up to version 5; names or ids from 6. */
+/** Identifies topics by name up to version 5, and by name or id from version 6. */
 export const deleteTopicsRequest = message({
   name: 'DeleteTopicsRequest',
   versions: '0-6',

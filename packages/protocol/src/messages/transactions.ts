@@ -16,8 +16,8 @@ import {
 } from '../schema/index.ts'
 
 /**
- * A producer id; with a transactional id also fences older producers. Version 3 resumes with a known id and epoch
- * (KIP-360).
+ * Requests a producer id. With a transactional id, the request also fences older producers. Version 3 resumes with a
+ * known id and epoch (KIP-360).
  */
 export const initProducerIdRequest = message({
   name: 'InitProducerIdRequest',
@@ -43,7 +43,7 @@ export type InitProducerIdResponse = Message<typeof initProducerIdResponse>
 
 export const initProducerIdApi = api(22, initProducerIdRequest, initProducerIdResponse)
 
-/** Partitions that a transaction is about to write to. From version 4 on only brokers send it, in another shape. */
+/** Adds partitions to a transaction. Versions 4 and later have a different layout, and only brokers send them. */
 export const addPartitionsToTxnRequest = message({
   name: 'AddPartitionsToTxnRequest',
   versions: '0-3',
@@ -69,7 +69,7 @@ export type AddPartitionsToTxnResponse = Message<typeof addPartitionsToTxnRespon
 
 export const addPartitionsToTxnApi = api(24, addPartitionsToTxnRequest, addPartitionsToTxnResponse)
 
-/** A transaction is about to commit offsets of this group. */
+/** Adds a group to a transaction, before the producer commits that group's offsets. */
 export const addOffsetsToTxnRequest = message({
   name: 'AddOffsetsToTxnRequest',
   versions: '0-4',
@@ -108,7 +108,7 @@ export type EndTxnResponse = Message<typeof endTxnResponse>
 
 export const endTxnApi = api(26, endTxnRequest, endTxnResponse)
 
-/** Ends transactions in partitions: sent by coordinators, and by the tool that ends a hanging one. */
+/** Writes commit or abort markers. Sent by coordinators, and by admin tools that abort a hanging transaction. */
 export const writeTxnMarkersRequest = message({
   name: 'WriteTxnMarkersRequest',
   versions: '1-2',

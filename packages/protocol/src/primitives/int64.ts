@@ -7,11 +7,11 @@ import { DecodeError, EncodeError } from './codec-error.ts'
  * hot path. What does not fit is rejected, never rounded.
  */
 const TWO_32 = 4_294_967_296
-// The high word of ±(2^53 − 1). −2^53 itself (high −2^21, low 0) is one too far and checked apart.
+// The high word of ±(2^53 − 1). −2^53 itself (high −2^21, low 0) is out of range, and is checked separately.
 const HIGH_MAX = 0x1fffff
 const HIGH_MIN = -0x200000
 
-/** Reads eight bytes big-endian. The caller has checked that they are there. Throws DecodeError outside ±(2^53 − 1). */
+/** Reads eight bytes big-endian. The caller checks the bounds. Throws DecodeError outside ±(2^53 − 1). */
 export function readInt64(bytes: Uint8Array, offset: number): number {
   const high = readInt32(bytes, offset)
   const low = readInt32(bytes, offset + 4) >>> 0

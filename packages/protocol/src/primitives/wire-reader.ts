@@ -1,4 +1,4 @@
-// Reads the primitive values of one frame, and never allocates memory for a length that is only claimed.
+// Reads the primitive values of one frame, and never allocates memory for an unverified length.
 import { DecodeError } from './codec-error.ts'
 import { joinInt64, readClampedInt64, readInt32, readInt64 } from './int64.ts'
 import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
@@ -9,7 +9,7 @@ import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
  * Each object costs about 100 bytes and half a microsecond.
  */
 export const OBJECTS_MAX = 1_000_000
-/** One structure may use up the whole budget of its frame. */
+/** A single structure's tagged fields may use the frame's entire object limit. */
 export const TAGGED_FIELDS_MAX = OBJECTS_MAX
 /** A tagged field has at least a tag byte and a size byte. */
 const TAGGED_FIELD_BYTES_MIN = 2
@@ -19,9 +19,9 @@ export const STRING_BYTES_MAX = 0x7fff
 const REPLACEMENT_BYTES = 3
 
 /**
- * Reads one frame body, and whatever Kafka's own parser reads: padded varints, any negative length for null, tags in
- * any order, broken UTF-8. Nothing is allocated from a declared length or count: both are checked against the bytes
- * that are really there, counts also against a budget for the whole frame. Throws DecodeError and nothing else.
+ * Reads one frame body, and is as lenient as Kafka's parser: padded varints, any negative length for null, tags in any
+ * order, broken UTF-8. Nothing is allocated from a declared length or count: both are checked against the bytes that
+ * are really there, counts also against a budget for the whole frame. Throws DecodeError and nothing else.
  */
 export class WireReader {
   readonly #buffer: Buffer
@@ -62,13 +62,13 @@ export class WireReader {
   }
 
   int16(): number {
-    const at = this.#take(2)
-    return (((this.#buffer[at] as number) << 24) >> 16) | (this.#buffer[at + 1] as number)
+    const position = this.#take(2)
+    return (((this.#buffer[position] as number) << 24) >> 16) | (this.#buffer[position + 1] as number)
   }
 
   uint16(): number {
-    const at = this.#take(2)
-    return ((this.#buffer[at] as number) << 8) | (this.#buffer[at + 1] as number)
+    const position = this.#take(2)
+    return ((this.#buffer[position] as number) << 8) | (this.#buffer[position + 1] as number)
   }
 
   int32(): number {
@@ -84,7 +84,7 @@ export class WireReader {
     return readInt64(this.#buffer, this.#take(8))
   }
 
-  /** What lies outside ±(2^53 − 1) becomes the nearest end of that range. */
+  /** Reads an int64 and clamps it to ±(2^53 − 1). */
   clampedInt64(): number {
     return readClampedInt64(this.#buffer, this.#take(8))
   }
@@ -98,16 +98,16 @@ export class WireReader {
     return this.#buffer[this.#take(1)] !== 0
   }
 
-  /** 22 characters of base64url. */
+  /** Reads a UUID as 22 characters of base64url. */
   uuid(): string {
-    const at = this.#take(UUID_BYTES)
+    const position = this.#take(UUID_BYTES)
     const buffer = this.#buffer
-    let index = at
-    while (index < at + UUID_BYTES && buffer[index] === 0) index++
-    return index === at + UUID_BYTES ? ZERO_UUID : buffer.toString('base64url', at, at + UUID_BYTES)
+    let index = position
+    while (index < position + UUID_BYTES && buffer[index] === 0) index++
+    return index === position + UUID_BYTES ? ZERO_UUID : buffer.toString('base64url', position, position + UUID_BYTES)
   }
 
-  /** 0 … 2^31 − 1: every use in the protocol is a length, a count or a tag. */
+  /** Accepts only 0 … 2^31 − 1, because the protocol uses unsigned varints for lengths, counts and tags. */
   unsignedVarint(): number {
     const start = this.#offset
     const value = this.#varint32()
@@ -115,13 +115,13 @@ export class WireReader {
     return value
   }
 
-  /** Zig-zag, −2^31 … 2^31 − 1. */
+  /** Reads a zig-zag varint, −2^31 … 2^31 − 1. */
   varint(): number {
     const raw = this.#varint32()
     return (raw >>> 1) ^ -(raw & 1)
   }
 
-  /** Zig-zag, at most 10 bytes, within ±(2^53 − 1). */
+  /** Reads a zig-zag varlong of at most 10 bytes, within ±(2^53 − 1). */
   varlong(): number {
     const start = this.#offset
     let low = 0
@@ -159,7 +159,7 @@ export class WireReader {
     return length === -1 ? null : this.#text(length)
   }
 
-  /** A copy, safe to keep. */
+  /** Returns a copy, which stays valid after the frame's buffer is reused. */
   bytes(): Buffer {
     return this.nullableBytes() ?? this.#rejectNull('byte array')
   }
@@ -202,11 +202,11 @@ export class WireReader {
    * still follow and the frame's object budget allows them.
    */
   arrayCount(elementBytesMin: number): number {
-    return this.#charge(this.int32(), elementBytesMin)
+    return this.#chargeObjects(this.int32(), elementBytesMin)
   }
 
   compactArrayCount(elementBytesMin: number): number {
-    return this.#charge(this.unsignedVarint() - 1, elementBytesMin)
+    return this.#chargeObjects(this.unsignedVarint() - 1, elementBytesMin)
   }
 
   /** The byte in front of a nullable structure: negative for null. Writers put −1 or 1. */
@@ -216,7 +216,7 @@ export class WireReader {
 
   /** Number of tagged fields of a structure. They share the frame's object budget. */
   taggedFieldCount(): number {
-    return this.#charge(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
+    return this.#chargeObjects(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
   }
 
   /** Reads the next tag. Ascending order is not enforced. */
@@ -229,7 +229,7 @@ export class WireReader {
    */
   enterTag(): number {
     const size = this.unsignedVarint()
-    this.#need(size)
+    this.#requireBytes(size)
     const outerEnd = this.#end
     this.#end = this.#offset + size
     return outerEnd
@@ -304,7 +304,7 @@ export class WireReader {
     return this.#buffer.subarray(start, start + length)
   }
 
-  #charge(count: number, elementBytesMin: number): number {
+  #chargeObjects(count: number, elementBytesMin: number): number {
     if (count < 0) return -1
     if (count * elementBytesMin > this.#end - this.#offset) {
       throw new DecodeError(
@@ -322,7 +322,7 @@ export class WireReader {
     return count
   }
 
-  #need(byteCount: number): void {
+  #requireBytes(byteCount: number): void {
     if (byteCount < 0) throw new DecodeError(`length ${byteCount} is negative`, this.#offset)
     if (byteCount > this.#end - this.#offset) {
       throw new DecodeError(`${byteCount} bytes are needed, ${this.remaining} are left`, this.#offset)
@@ -332,12 +332,12 @@ export class WireReader {
   #take(byteCount: number): number {
     const start = this.#offset
     const next = start + byteCount
-    if (byteCount < 0 || next > this.#end) this.#need(byteCount)
+    if (byteCount < 0 || next > this.#end) this.#requireBytes(byteCount)
     this.#offset = next
     return start
   }
 
-  #rejectNull(what: string): never {
-    throw new DecodeError(`${what} is null, but must not be`, this.#offset)
+  #rejectNull(typeName: string): never {
+    throw new DecodeError(`${typeName} is null, but must not be`, this.#offset)
   }
 }

@@ -5,7 +5,7 @@ import { writeInt32, writeInt64 } from './int64.ts'
 import { isUuid, UUID_BYTES, ZERO_UUID } from './uuid.ts'
 import { STRING_BYTES_MAX } from './wire-reader.ts'
 
-/** First scratch chunk; most responses of a partition or two fit. */
+/** The initial size of the scratch buffer, which fits most responses for one or two partitions. */
 const SCRATCH_BYTES = 512
 const SCRATCH_BYTES_MAX = 65_536
 /** Below this a copy is cheaper than one more entry in the socket's writev. */
@@ -20,25 +20,25 @@ export type RecordBytes = Buffer | readonly Buffer[] | ByteSource
 export type MessagePart = Buffer | ByteSource
 
 /**
- * Collects one message. Small fields go into scratch chunks that grow with what is written; large buffers are
- * passed through uncopied as chunks of their own, so they must not change until the chunks have left.
- * Throws EncodeError for values outside a field's range.
+ * Collects one message. Small fields go into scratch chunks that grow with what is written; large buffers are passed
+ * through uncopied as chunks of their own, so they must not change until the chunks have been sent. Throws EncodeError
+ * for values outside a field's range.
  */
 export class WireWriter {
   readonly #parts: MessagePart[] = []
   #scratch: Buffer
-  /** Where the part of the scratch that is not yet in `#parts` starts, and where the next byte goes. */
+  /** `#start` is the first scratch byte that is not yet in `#parts`, and `#offset` is the write position. */
   #start = 0
   #offset = 0
   /** Bytes in `#parts`. */
-  #flushed = 0
+  #flushedBytes = 0
 
   constructor(scratchBytes: number = SCRATCH_BYTES) {
     this.#scratch = Buffer.allocUnsafe(scratchBytes)
   }
 
   get byteLength(): number {
-    return this.#flushed + this.#offset - this.#start
+    return this.#flushedBytes + this.#offset - this.#start
   }
 
   /** Everything written so far, in order. Ends in a flush, so call it once, at the end. */
@@ -47,7 +47,7 @@ export class WireWriter {
     return this.#parts
   }
 
-  /** `parts` of a message that is all in memory. */
+  /** Like `parts`, but throws EncodeError if any part is not an in-memory buffer. */
   chunks(): Buffer[] {
     const parts = this.parts()
     if (parts.every(part => Buffer.isBuffer(part))) return parts
@@ -61,51 +61,51 @@ export class WireWriter {
 
   int16(value: number): void {
     if ((value << 16) >> 16 !== value) throw outOfRange(value, 'int16, −32768 … 32767')
-    const at = this.#reserve(2)
-    this.#scratch[at] = value >>> 8
-    this.#scratch[at + 1] = value
+    const position = this.#reserve(2)
+    this.#scratch[position] = value >>> 8
+    this.#scratch[position + 1] = value
   }
 
   uint16(value: number): void {
     if ((value & 0xffff) !== value) throw outOfRange(value, 'uint16, 0 … 65535')
-    const at = this.#reserve(2)
-    this.#scratch[at] = value >>> 8
-    this.#scratch[at + 1] = value
+    const position = this.#reserve(2)
+    this.#scratch[position] = value >>> 8
+    this.#scratch[position + 1] = value
   }
 
   int32(value: number): void {
     if ((value | 0) !== value) throw outOfRange(value, 'int32, −2^31 … 2^31 − 1')
-    const at = this.#reserve(4)
-    writeInt32(this.#scratch, at, value)
+    const position = this.#reserve(4)
+    writeInt32(this.#scratch, position, value)
   }
 
   uint32(value: number): void {
     if (value >>> 0 !== value) throw outOfRange(value, 'uint32, 0 … 2^32 − 1')
-    const at = this.#reserve(4)
-    writeInt32(this.#scratch, at, value)
+    const position = this.#reserve(4)
+    writeInt32(this.#scratch, position, value)
   }
 
   int64(value: number): void {
-    const at = this.#reserve(8)
-    writeInt64(this.#scratch, at, value)
+    const position = this.#reserve(8)
+    writeInt64(this.#scratch, position, value)
   }
 
   float64(value: number): void {
     if (typeof value !== 'number' || Number.isNaN(value)) throw outOfRange(value, 'float64')
-    const at = this.#reserve(8)
-    this.#scratch.writeDoubleBE(value, at)
+    const position = this.#reserve(8)
+    this.#scratch.writeDoubleBE(value, position)
   }
 
   boolean(value: boolean): void {
-    const at = this.#reserve(1)
-    this.#scratch[at] = value ? 1 : 0
+    const position = this.#reserve(1)
+    this.#scratch[position] = value ? 1 : 0
   }
 
   uuid(value: string): void {
     if (!isUuid(value)) throw outOfRange(value, 'UUID, 22 characters of base64url')
-    const at = this.#reserve(UUID_BYTES)
-    if (value === ZERO_UUID) this.#scratch.fill(0, at, at + UUID_BYTES)
-    else this.#scratch.write(value, at, UUID_BYTES, 'base64url')
+    const position = this.#reserve(UUID_BYTES)
+    if (value === ZERO_UUID) this.#scratch.fill(0, position, position + UUID_BYTES)
+    else this.#scratch.write(value, position, UUID_BYTES, 'base64url')
   }
 
   /** 0 … 2^31 − 1 */
@@ -185,26 +185,26 @@ export class WireWriter {
     this.int8(present ? 1 : -1)
   }
 
-  /** Bytes as they are, without a length. Large ones are passed through uncopied. */
+  /** Writes bytes without a length prefix. Large buffers are passed through without copying. */
   raw(bytes: Buffer): void {
     if (bytes.length < PASS_THROUGH_BYTES) {
-      const at = this.#reserve(bytes.length)
-      this.#scratch.set(bytes, at)
+      const position = this.#reserve(bytes.length)
+      this.#scratch.set(bytes, position)
       return
     }
-    this.#pass(bytes)
+    this.#passThrough(bytes)
   }
 
   #raw(value: RecordBytes): void {
     if (Buffer.isBuffer(value)) return this.raw(value)
-    if ('next' in value) return this.#pass(value)
+    if ('next' in value) return this.#passThrough(value)
     for (const part of value) this.raw(part)
   }
 
-  #pass(part: MessagePart): void {
+  #passThrough(part: MessagePart): void {
     this.#flush()
     this.#parts.push(part)
-    this.#flushed += part.length
+    this.#flushedBytes += part.length
   }
 
   #varint32(value: number): void {
@@ -212,24 +212,24 @@ export class WireWriter {
       this.#byte(value)
       return
     }
-    let at = this.#reserve(5)
+    let position = this.#reserve(5)
     const scratch = this.#scratch
     let rest = value
     while (rest >= 0x80) {
-      scratch[at++] = (rest & 0x7f) | 0x80
+      scratch[position++] = (rest & 0x7f) | 0x80
       rest >>>= 7
     }
-    scratch[at++] = rest
-    this.#offset = at
+    scratch[position++] = rest
+    this.#offset = position
   }
 
   #text(value: string, compact: boolean): void {
     const length = value.length
     if (length <= ASCII_LOOP_CHARACTERS) {
       // The length fits in one compact byte. Write optimistically as ASCII, and rewind on any other character.
-      const at = this.#reserve(length + 2)
+      const position = this.#reserve(length + 2)
       const scratch = this.#scratch
-      let next = at
+      let next = position
       if (compact) scratch[next++] = length + 1
       else {
         scratch[next++] = 0
@@ -245,7 +245,7 @@ export class WireWriter {
         this.#offset = next
         return
       }
-      this.#offset = at
+      this.#offset = position
     }
     this.#longText(value, compact)
   }
@@ -258,21 +258,21 @@ export class WireWriter {
     if (!value.isWellFormed()) throw new EncodeError('string contains an unpaired surrogate, which UTF-8 cannot encode')
     if (compact) this.unsignedVarint(byteLength + 1)
     else this.int16(byteLength)
-    const at = this.#reserve(byteLength)
-    this.#scratch.write(value, at, byteLength, 'utf8')
+    const position = this.#reserve(byteLength)
+    this.#scratch.write(value, position, byteLength, 'utf8')
   }
 
   #byte(value: number): void {
-    const at = this.#reserve(1)
-    this.#scratch[at] = value
+    const position = this.#reserve(1)
+    this.#scratch[position] = value
   }
 
   /** Reserves `byteCount` bytes and returns their position. May replace `#scratch`, so read that field afterwards. */
   #reserve(byteCount: number): number {
-    const at = this.#offset
-    if (at + byteCount > this.#scratch.length) return this.#grow(byteCount)
-    this.#offset = at + byteCount
-    return at
+    const position = this.#offset
+    if (position + byteCount > this.#scratch.length) return this.#grow(byteCount)
+    this.#offset = position + byteCount
+    return position
   }
 
   #grow(byteCount: number): number {
@@ -288,7 +288,7 @@ export class WireWriter {
     if (this.#offset === this.#start) return
     const part = this.#scratch.subarray(this.#start, this.#offset)
     this.#parts.push(part)
-    this.#flushed += part.length
+    this.#flushedBytes += part.length
     this.#start = this.#offset
   }
 }
@@ -300,8 +300,8 @@ function byteLengthOf(value: RecordBytes): number {
   return total
 }
 
-function outOfRange(value: unknown, allowed: string): EncodeError {
-  return new EncodeError(`${String(value)} is not a value of ${allowed}`)
+function outOfRange(value: unknown, expectedType: string): EncodeError {
+  return new EncodeError(`${String(value)} is not a value of ${expectedType}`)
 }
 
 /** Bytes that `value` (0 … 2^32 − 1) takes as an unsigned varint. */
