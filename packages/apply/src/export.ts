@@ -17,7 +17,15 @@ import {
 import type { AclRule } from '@streambus/admin/acl'
 import { Errors, metadataApi } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
-import { aclEntries, quotaEntries, settingsEntry, sorted, subjectEntry, topicEntries, toYaml } from './file/write.ts'
+import {
+  aclEntries,
+  quotaEntries,
+  settingsEntry,
+  sortedByKey,
+  subjectEntry,
+  topicEntries,
+  toYaml
+} from './file/write.ts'
 import type { Target } from './target.ts'
 
 export interface Export {
@@ -52,7 +60,7 @@ export async function exportCluster(target: Target): Promise<Export> {
   }
   const groupNames = await attempt(() => configuredGroups(target))
   const groups = await readConfigs(target, 'group', groupNames ?? [], onError)
-  const groupEntries = sorted(groups).flatMap(([name, configs]) => {
+  const groupEntries = sortedByKey(groups).flatMap(([name, configs]) => {
     const config = settingsEntry(configs)
     return config === undefined ? [] : [[name, { config }] as const]
   })
@@ -67,7 +75,7 @@ export async function exportCluster(target: Target): Promise<Export> {
     brokerConfig: settingsEntry(broker),
     ...topicEntries(topics, topicConfigs),
     groups: groupEntries.length === 0 ? undefined : new Map(groupEntries),
-    users: users && new Map(sorted(users).map(([name, mechanisms]) => [name, { mechanisms }])),
+    users: users && new Map(sortedByKey(users).map(([name, mechanisms]) => [name, { mechanisms }])),
     acls: acls ? aclEntries(acls) : undefined,
     quotas: quotas && quotaEntries(quotas),
     schemas: registry === null ? undefined : await attempt(() => schemasEntry(registry, acls ?? [], gaps))

@@ -9,7 +9,7 @@ import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
 import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
 import { HistoryRecorder } from './http/history/history-recorder.ts'
 import { SchemaService } from './http/schema-registry/schema-service.ts'
-import type { AdminServer, BoundHttp } from './http/server.ts'
+import type { AdminServer, BoundHttpAddress } from './http/server.ts'
 import { MetadataPublisher } from './metadata/publisher.ts'
 import { warnOfNoMetrics } from './observability/instruments.ts'
 import { metadataChangeLog } from './observability/logs/cluster-events.ts'
@@ -31,7 +31,7 @@ import {
   createRequestPipeline,
   type RequestPipeline
 } from './server/wiring/network.ts'
-import type { Running } from './server/wiring/running.ts'
+import type { RunningSubsystems } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 
 /** How long a graceful shutdown waits for the controller's queued commands. */
@@ -43,9 +43,9 @@ export interface Addresses {
   /** The bound address of each listener, in the order of `listeners`. */
   readonly kafka: readonly { readonly host: string; readonly port: number }[]
   /** Null when the admin port is disabled. */
-  readonly admin: BoundHttp | null
+  readonly admin: BoundHttpAddress | null
   /** Null when the schema registry has no port of its own. */
-  readonly schemaRegistry: BoundHttp | null
+  readonly schemaRegistry: BoundHttpAddress | null
   /** The entries of `log.dirs`, and whether each was empty before this start. */
   readonly logDirs: readonly { readonly path: string; readonly isNew: boolean }[]
 }
@@ -69,7 +69,7 @@ export class Broker {
   #admin: AdminServer | null = null
   /** Only the console shows history, so there is none without an admin port. */
   #recorder: HistoryRecorder | null = null
-  #subsystems: (Running & ReleasedNames) | null = null
+  #subsystems: (RunningSubsystems & ReleasedNames) | null = null
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
@@ -97,7 +97,7 @@ export class Broker {
   }
 
   /** The subsystems, for the invariant checks of simulations. Null before startup and after shutdown. */
-  get parts(): (Running & ReleasedNames) | null {
+  get parts(): (RunningSubsystems & ReleasedNames) | null {
     return this.#subsystems
   }
 
@@ -189,7 +189,7 @@ export class Broker {
     return this.#admin.start()
   }
 
-  async #startStorage(signal: AbortSignal | null): Promise<Running> {
+  async #startStorage(signal: AbortSignal | null): Promise<RunningSubsystems> {
     const context = this.#context
     const { config, view } = context
     const directories = this.#directories
@@ -232,7 +232,7 @@ export class Broker {
     return subsystems
   }
 
-  async #startListeners(subsystems: Running): Promise<Addresses['kafka']> {
+  async #startListeners(subsystems: RunningSubsystems): Promise<Addresses['kafka']> {
     const context = this.#context
     const { config, clock } = context
     this.#requests = await createRequestPipeline(context, subsystems, this.schemas)

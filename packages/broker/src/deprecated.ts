@@ -1,6 +1,6 @@
 // Released names of exports that have been renamed.
 import type { MetadataImage } from './metadata/image.ts'
-import type { Running } from './server/wiring/running.ts'
+import type { RunningSubsystems } from './server/wiring/running.ts'
 
 export type {
   /** @deprecated Use `HandlerResponse`. */
@@ -16,24 +16,24 @@ export {
 /** The names that `Broker.parts` had in earlier releases. */
 export interface ReleasedNames {
   /** @deprecated Use `maintenance`. */
-  readonly upkeep: Running['maintenance']
+  readonly upkeep: RunningSubsystems['maintenance']
   /** @deprecated Use `quorumAdmin`. */
-  readonly desk: Running['quorumAdmin']
+  readonly desk: RunningSubsystems['quorumAdmin']
   readonly coordinators: {
     /** @deprecated Use `lag.groups`. */
-    readonly groups: { readonly lag: Running['lag']['groups'] }
+    readonly groups: { readonly lag: RunningSubsystems['lag']['groups'] }
   }
 }
 
 /** Adds the deprecated names to `running` itself. */
-export function withReleasedNames(running: Running): Running & ReleasedNames {
+export function withReleasedNames(running: RunningSubsystems): RunningSubsystems & ReleasedNames {
   addReleasedMethods(running)
   const groups = Object.assign(running.coordinators.groups, { lag: running.lag.groups })
   const coordinators = Object.assign(running.coordinators, { groups })
   return Object.assign(running, { upkeep: running.maintenance, desk: running.quorumAdmin, coordinators })
 }
 
-function addReleasedMethods({ cluster, coordinators, diskWatch, partitions, peers, quorum }: Running): void {
+function addReleasedMethods({ cluster, coordinators, diskWatch, partitions, peers, quorum }: RunningSubsystems): void {
   alias(cluster, { alterInSync: 'alterPartition', changeBroker: 'changeBrokerState', noteRoom: 'reportDiskFull' })
   alias(coordinators, { adopt: 'onLeadershipChange' })
   alias(diskWatch, { fullFor: 'diskFullReason' })

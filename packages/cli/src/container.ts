@@ -22,7 +22,7 @@ type Probe = keyof typeof PROBES
 export async function configOf(command: readonly string[], environment: NodeJS.ProcessEnv): Promise<Config> {
   // These imports load 150 files, so they are deferred until `enableCompileCache` has run.
   const { startConfig } = await import('@streambus/broker/config')
-  const { givenSettings } = await import('./commands/start.ts')
+  const { settingsFromFlags } = await import('./commands/start.ts')
   const { beforeSecure } = await import('./secure/before-secure.ts')
   const text = { type: 'string' } as const
   const { values } = parseArgs({
@@ -39,7 +39,7 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
     }
   })
   const { 'admin-listener': adminListener, 'log-dirs': logDirs, ...others } = values
-  const baseOptions = givenSettings({ ...others, adminListener, logDirs } as StartOptions)
+  const baseOptions = settingsFromFlags({ ...others, adminListener, logDirs } as StartOptions)
   const runOptions = others.secure === true ? beforeSecure(baseOptions) : baseOptions
   return startConfig({ ...runOptions, environment, readFile: file => fs.readFileSync(file) })
 }

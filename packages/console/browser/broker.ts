@@ -82,7 +82,7 @@ export async function requestJson<T>(path: string, options?: RequestOptions): Pr
   return (await (await request(path, options)).json()) as T
 }
 
-export interface Polled<T> {
+export interface PollResult<T> {
   /** The last response; null before the first. */
   readonly data: T | null
   readonly problem: ResponseError | null
@@ -96,8 +96,8 @@ export function refresh(): void {
 }
 
 /** Polls `path` every `intervalMs`, except while the tab is hidden. */
-export function usePolled<T>(path: string, intervalMs: number): Polled<T> {
-  const [state, setState] = useState<Polled<T>>({ data: null, problem: null })
+export function usePolled<T>(path: string, intervalMs: number): PollResult<T> {
+  const [state, setState] = useState<PollResult<T>>({ data: null, problem: null })
   useEffect(() => {
     const controller = new AbortController()
     let timer = 0
@@ -121,7 +121,7 @@ export function usePolled<T>(path: string, intervalMs: number): Polled<T> {
 async function pollOnce<T>(
   path: string,
   abortSignal: AbortSignal,
-  onResult: (state: Polled<T>) => void
+  onResult: (state: PollResult<T>) => void
 ): Promise<void> {
   try {
     onResult({ data: await requestJson<T>(path, { signal: abortSignal }), problem: null })

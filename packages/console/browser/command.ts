@@ -8,26 +8,26 @@ const RESOURCE_TYPES = ['topic', 'group', 'transactional-id', 'subject', 'cluste
 export function consumeCommand(topic: string, query: URLSearchParams, bootstrap: string): string {
   const words: string[] = []
   const partition = query.get('partition') ?? ''
-  if (partition !== '') words.push('-p', quoted(partition))
+  if (partition !== '') words.push('-p', shellQuote(partition))
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
   const searchText = query.get('find') ?? ''
   if (kind === 'live') words.push('-o end --follow')
-  else if (kind === 'offset') words.push('-o', quoted(value))
-  else if (kind === 'time') words.push('-t', quoted(formatIsoTime(Number(value) || 0)))
+  else if (kind === 'offset') words.push('-o', shellQuote(value))
+  else if (kind === 'time') words.push('-t', shellQuote(formatIsoTime(Number(value) || 0)))
   // A search reads the whole topic.
   else if (kind !== 'oldest' && searchText === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)
-  return searchText === '' ? command : `${command} | grep -F -- ${quoted(searchText)}`
+  return searchText === '' ? command : `${command} | grep -F -- ${shellQuote(searchText)}`
 }
 
 /** The command that produces the same record; null if the CLI cannot express its headers. */
 export function produceCommand({ topic, key, value, headers }: ProduceBody, bootstrap: string): string | null {
   if (headers.some(header => header.value === null || header.name.includes('='))) return null
-  const input = value === null ? 'echo' : `printf %s ${quoted(value)}`
+  const input = value === null ? 'echo' : `printf %s ${shellQuote(value)}`
   const words = [value === null ? "--null ''" : '--raw']
-  if (key !== null) words.push('-k', quoted(key))
-  for (const header of headers) words.push('-H', quoted(`${header.name}=${header.value}`))
+  if (key !== null) words.push('-k', shellQuote(key))
+  for (const header of headers) words.push('-H', shellQuote(`${header.name}=${header.value}`))
   return `${input} | ${commandLine(subcommand('produce', [topic], words), bootstrap)}`
 }
 
@@ -58,7 +58,7 @@ const SHELL_SAFE_WORD = /^[\w.@%+:,/-][\w.@%+=:,/-]*$/
 const CONTROL_CHARACTERS = /[^\n\x20-\x7e\u{80}-\u{10ffff}]/gu
 
 /** Quotes any text as a single shell word. */
-export function quoted(text: string): string {
+export function shellQuote(text: string): string {
   if (SHELL_SAFE_WORD.test(text)) return text
   if (text.search(CONTROL_CHARACTERS) === -1) return `'${text.replaceAll("'", `'\\''`)}'`
   const hex = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
@@ -67,19 +67,19 @@ export function quoted(text: string): string {
 
 /** `streambus`, with the broker's address unless it is the default. */
 export function program(bootstrap: string): string {
-  return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${quoted(bootstrap)}`
+  return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${shellQuote(bootstrap)}`
 }
 
 /** An option with a value; none for null. A value that begins with a dash is attached, or it would be an option. */
 export function option(name: string, value: string | number | null): string[] {
   if (value === null) return []
   const text = String(value)
-  return text.startsWith('-') ? [`${name}=${quoted(text)}`] : [name, quoted(text)]
+  return text.startsWith('-') ? [`${name}=${shellQuote(text)}`] : [name, shellQuote(text)]
 }
 
 /** A subcommand with its arguments and its already quoted options. */
 export function subcommand(name: string, operands: readonly string[], options: readonly string[] = []): string {
-  const words = operands.map(quoted)
+  const words = operands.map(shellQuote)
   const isAmbiguous = operands.some(operand => /^-./s.test(operand))
   return [name, ...(isAmbiguous ? [...options, '--', ...words] : [...words, ...options])].join(' ')
 }

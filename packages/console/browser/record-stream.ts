@@ -36,13 +36,13 @@ const INITIAL_STREAM: Stream = {
   problem: null
 }
 
-export interface Streaming extends Stream {
+export interface StreamHandle extends Stream {
   readonly stop: () => void
   readonly resume: () => void
 }
 
 /** `query`: the parameters of GET records; `from=live` is a live tail. */
-export function useRecords(query: URLSearchParams): Streaming {
+export function useRecords(query: URLSearchParams): StreamHandle {
   const isLive = query.get('from') === 'live'
   const text = query.toString()
   const [stream, setStream] = useState(INITIAL_STREAM)

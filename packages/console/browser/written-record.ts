@@ -23,7 +23,7 @@ export function textsOf({ key, value, headers }: RecordFields): RecordTexts {
 }
 
 /** `original` is null for a new record. Unchanged fields keep their bytes, even those that a form cannot show. */
-export function producedOf(
+export function recordFromForm(
   formTexts: RecordTexts,
   original: RecordFields | null
 ): Pick<ProduceBody, 'key' | 'value' | 'headers'> {

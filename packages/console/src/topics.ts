@@ -12,7 +12,7 @@ import {
 import { ROWS_MAX } from './groups.ts'
 import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
-export interface TopicReader {
+export interface TopicGroupLag {
   readonly id: string
   /** The group's lag in this topic, in records. Null if unknown. */
   readonly lag: number | null
@@ -33,7 +33,7 @@ export interface TopicRow {
   readonly rate: number | null
   readonly growth: number | null
   readonly lastAppendMs: number
-  readonly groups: readonly TopicReader[]
+  readonly groups: readonly TopicGroupLag[]
 }
 
 export interface TopicPage extends TopicRow, Completeness {
@@ -182,7 +182,7 @@ export class Topics {
   }
 }
 
-function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates, groups: TopicReader[]): TopicRow {
+function rowOf({ name, isInternal, partitions }: ClusterTopicFacts, rates: Rates, groups: TopicGroupLag[]): TopicRow {
   const row = { offline: 0, size: 0, records: 0, lastAppendMs: 0 }
   for (const { log } of partitions) {
     if (log === null) row.offline++
@@ -225,8 +225,8 @@ function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
 }
 
 /** The groups with committed offsets in each topic, by descending lag. */
-function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
-  const readers = new Map<string, TopicReader[]>()
+function readersOf(groups: readonly GroupFacts[]): Map<string, TopicGroupLag[]> {
+  const readers = new Map<string, TopicGroupLag[]>()
   for (const { group, partitions } of groups) {
     for (const [topic, lags] of Map.groupBy(partitions, partition => partition.topic)) {
       const seconds = lags.map(({ lagSeconds }) => lagSeconds)

@@ -1,6 +1,6 @@
 // Tests that an edited record keeps the fields that the user has not changed.
 import { expect, test } from 'vitest'
-import { producedOf, textsOf } from '../browser/written-record.ts'
+import { recordFromForm, textsOf } from '../browser/written-record.ts'
 import type { Field } from '../src/records/record-json.ts'
 
 const TRACE = 'java.lang.Error: x\n\tat A.b(C.java:12)\n\n at D.e(F.java:3)'
@@ -17,7 +17,7 @@ const FAILED = {
 }
 
 test('unchanged fields are sent unchanged', () => {
-  expect(producedOf(textsOf(FAILED), FAILED)).toEqual({
+  expect(recordFromForm(textsOf(FAILED), FAILED)).toEqual({
     key: 'a\nb',
     value: 'one\r\ntwo',
     headers: [
@@ -27,12 +27,12 @@ test('unchanged fields are sent unchanged', () => {
     ]
   })
   const tombstone = { key: field(''), value: null, headers: [] }
-  expect(producedOf(textsOf(tombstone), tombstone)).toEqual({ key: '', value: null, headers: [] })
+  expect(recordFromForm(textsOf(tombstone), tombstone)).toEqual({ key: '', value: null, headers: [] })
 })
 
 test('a header of several lines stays one when another is added', () => {
   const texts = textsOf(FAILED)
-  const { headers } = producedOf({ ...texts, headers: `${texts.headers}\nby: me` }, FAILED)
+  const { headers } = recordFromForm({ ...texts, headers: `${texts.headers}\nby: me` }, FAILED)
   expect(headers).toEqual([
     { name: 'trace', value: TRACE },
     { name: 'padded', value: ' v ' },
@@ -42,7 +42,7 @@ test('a header of several lines stays one when another is added', () => {
 })
 
 test('a new record has what was typed', () => {
-  expect(producedOf({ key: '', value: '', headers: 'a:1\n\n b : x:y\n' }, null)).toEqual({
+  expect(recordFromForm({ key: '', value: '', headers: 'a:1\n\n b : x:y\n' }, null)).toEqual({
     key: null,
     value: '',
     headers: [

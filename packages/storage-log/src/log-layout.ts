@@ -13,7 +13,7 @@ import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
-import { createSegment, deleteSegment, listTorn } from './segment/segment-lifecycle.ts'
+import { createSegment, deleteSegment, listTornFiles } from './segment/segment-lifecycle.ts'
 import { SegmentList } from './segment/segment-list.ts'
 
 /**
@@ -337,7 +337,7 @@ export class LogLayout {
 
   /** Deletes a segment's files without fsyncing the directory. */
   #delete(segment: Segment): void {
-    this.#torn ??= listTorn(this.#context)
+    this.#torn ??= listTornFiles(this.#context)
     deleteSegment(this.#context, segment, this.#torn)
   }
 

@@ -5,7 +5,7 @@ import { LogCorrupt } from './errors.ts'
 import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
 import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
-import { emptyRead, FRESH_BUFFERS, type ReadHost, readBatches } from './segment/read.ts'
+import { emptyRead, type ReadHost, readBatches, UNPOOLED_BUFFERS } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 
@@ -24,7 +24,7 @@ export class LogReader implements ReadHost {
     this.#segments = segments
     this.#clock = clock
     this.#probe = probe
-    this.pool = buffers ?? FRESH_BUFFERS
+    this.pool = buffers ?? UNPOOLED_BUFFERS
   }
 
   /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */

@@ -26,7 +26,7 @@ import {
   tlsPeerError,
   WireError
 } from './errors.ts'
-import { InFlight, type Pending } from './in-flight.ts'
+import { InFlight, type PendingRequest } from './in-flight.ts'
 import {
   decodeApiVersions,
   highestCommonVersion,
@@ -328,7 +328,7 @@ export class Connection {
   }
 }
 
-function decodeResponseBody({ api, version }: Pending, frame: Buffer): unknown {
+function decodeResponseBody({ api, version }: PendingRequest, frame: Buffer): unknown {
   if (api.key === apiVersionsApi.key) return decodeApiVersions(version, frame) satisfies ApiVersionsResponse
   return decodeResponse(api as ApiSchema<never, unknown>, version, frame).body
 }

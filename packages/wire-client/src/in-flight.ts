@@ -2,7 +2,7 @@
 import type { Timer } from '@streambus/base'
 import type { AnyApi } from '@streambus/protocol'
 
-export interface Pending {
+export interface PendingRequest {
   readonly api: AnyApi
   readonly version: number
   readonly resolve: (body: unknown) => void
@@ -14,7 +14,7 @@ const CORRELATION_ID_MAX = 0x7fffffff
 
 /** A timed-out request keeps its entry, so that its late response is recognised and dropped. */
 export class InFlight {
-  readonly #entries = new Map<number, Pending | null>()
+  readonly #entries = new Map<number, PendingRequest | null>()
   #nextId = 0
   #waiting = 0
 
@@ -39,13 +39,13 @@ export class InFlight {
     return id
   }
 
-  add(correlationId: number, pending: Pending): void {
+  add(correlationId: number, pending: PendingRequest): void {
     this.#entries.set(correlationId, pending)
     this.#waiting++
   }
 
   /** The waiting request, null for an abandoned one, undefined for an id that was never sent. */
-  take(correlationId: number): Pending | null | undefined {
+  take(correlationId: number): PendingRequest | null | undefined {
     const pending = this.#entries.get(correlationId)
     if (pending === undefined) return undefined
     this.#entries.delete(correlationId)
@@ -56,7 +56,7 @@ export class InFlight {
   }
 
   /** Marks a request as timed out, and returns it. */
-  abandon(correlationId: number): Pending | null {
+  abandon(correlationId: number): PendingRequest | null {
     const pending = this.#entries.get(correlationId) ?? null
     if (pending === null) return null
     this.#entries.set(correlationId, null)

@@ -1,7 +1,7 @@
 // Decides whether a simulated cluster has healed: brokers, metadata quorum, ISRs and log ends.
 import type { PartitionImage, TopicImage } from '../broker-parts.ts'
 import { type Machine, nameOf } from './machine.ts'
-import type { Running } from './parts.ts'
+import type { RunningSubsystems } from './parts.ts'
 
 export interface HealthOptions {
   /** Partitions that need not heal. */
@@ -16,7 +16,7 @@ export interface HealthOptions {
 export function healthProblem(machines: readonly Machine[], options: HealthOptions = {}): string | null {
   const down = machines.find(({ isServing, running }) => !isServing || running === null)
   if (down !== undefined) return `${nameOf(down.id)} does not serve clients`
-  const brokers = new Map(machines.map(({ id, running }) => [id, running as Running]))
+  const brokers = new Map(machines.map(({ id, running }) => [id, running as RunningSubsystems]))
   const [first] = brokers.values()
   if (first === undefined) return 'there is no broker'
   for (const [id, running] of brokers) {
@@ -34,7 +34,7 @@ export function healthProblem(machines: readonly Machine[], options: HealthOptio
   return null
 }
 
-function quorumProblem({ quorum, metadata }: Running, ids: readonly number[]): string | null {
+function quorumProblem({ quorum, metadata }: RunningSubsystems, ids: readonly number[]): string | null {
   const { voters, learners, leader, commitIndex, lastIndex } = quorum.status
   if (leader === null) return 'there is no active controller'
   if (commitIndex < lastIndex) return 'metadata records are not committed'
@@ -55,7 +55,7 @@ function isrProblem({ leader, replicas, isr, adding = [], removing = [], directo
 }
 
 function replicaProblem(
-  brokers: ReadonlyMap<number, Running>,
+  brokers: ReadonlyMap<number, RunningSubsystems>,
   { name }: TopicImage,
   { index, leader, replicas }: PartitionImage,
   { isBusy = false, mayHang = false }: HealthOptions

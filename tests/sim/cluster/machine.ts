@@ -10,7 +10,7 @@ import type { SimStore } from '../kit/sim-store.ts'
 import type { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
-import type { Running } from './parts.ts'
+import type { RunningSubsystems } from './parts.ts'
 
 const PORT = 9_000
 const RESTART_MS = 2_000
@@ -83,7 +83,7 @@ export class Machine {
   /** Its disk has returned errors to the current process, which may exit for them. */
   hasDiskErrors = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
-  #registering: Running | null = null
+  #registering: RunningSubsystems | null = null
 
   constructor(options: MachineOptions) {
     this.id = options.id
@@ -108,7 +108,7 @@ export class Machine {
   }
 
   /** What the broker consists of; null while there is none. */
-  get running(): Running | null {
+  get running(): RunningSubsystems | null {
     return this.#broker?.parts ?? null
   }
 

@@ -40,7 +40,7 @@ export type {
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export { LATEST_VERSION, metadataLevelOf } from '../../../packages/broker/src/rpc/table.ts'
-export type { Running } from '../../../packages/broker/src/server/wiring/running.ts'
+export type { RunningSubsystems } from '../../../packages/broker/src/server/wiring/running.ts'
 export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata.ts'
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'

@@ -19,7 +19,7 @@ import { Trace } from '../trace.ts'
 import { dialerOf, openClient } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { addressOf, Machine, type MachineOptions, nameOf } from './machine.ts'
-import { clusterLeave, type Running, Sink } from './parts.ts'
+import { clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
 export const HEAL_MS_MAX = 45_000
@@ -68,7 +68,11 @@ export class SimCluster {
   readonly #session: Session
   #clientCount = 0
   #lastId = 0
-  #latest: { readonly index: number; readonly image: MetadataImage; readonly quorum: Running['quorum'] } | null = null
+  #latest: {
+    readonly index: number
+    readonly image: MetadataImage
+    readonly quorum: RunningSubsystems['quorum']
+  } | null = null
 
   constructor(options: SimClusterOptions) {
     const { seed = 1, delayMsMax = 1, diskMsMax = 1, linesMax = 80 } = options

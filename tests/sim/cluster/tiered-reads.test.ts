@@ -13,7 +13,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { errorName, retrying } from '../../safety/session.ts'
-import { NO_REMOTE_TIER, type Running } from './parts.ts'
+import { NO_REMOTE_TIER, type RunningSubsystems } from './parts.ts'
 import { clientOf } from './queues/workers.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { STORE_URL, TieredPartition, withTiering } from './tiered-topic.ts'
@@ -24,7 +24,7 @@ const GROUP_RESOURCE = 32
 const isDownload = ({ operation, path }: { operation: string; path: string }) =>
   operation === 'get' && path.includes('/segments/')
 const downloads = (cluster: SimCluster) => cluster.store.requests.filter(isDownload).length
-const running = (cluster: SimCluster, id: number) => cluster.machine(id).running as Running
+const running = (cluster: SimCluster, id: number) => cluster.machine(id).running as RunningSubsystems
 
 /** The last letter stays local. Needs an odd number of them. */
 async function tiered(cluster: SimCluster, replicas: number[], letters: string, name = 'orders') {

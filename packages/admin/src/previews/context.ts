@@ -98,7 +98,7 @@ export function requirePermission(
   type: ResourceType = 'CLUSTER',
   name: string = CLUSTER_NAME
 ): void {
-  if (!access.isAllowed(operation, type, name)) throw denied(principal, operation, type, name)
+  if (!access.isAllowed(operation, type, name)) throw authorizationError(principal, operation, type, name)
 }
 
 /** A preview shows the current values. ALTER_CONFIGS implies DESCRIBE_CONFIGS, unless an ACL denies that. */
@@ -107,7 +107,12 @@ export function requireConfigAccess(context: TaskContext, type?: ResourceType, n
   requirePermission(context, 'DESCRIBE_CONFIGS', type, name)
 }
 
-export function denied(principal: string, operation: Operation, type: ResourceType, name: string): ChangeRejected {
+export function authorizationError(
+  principal: string,
+  operation: Operation,
+  type: ResourceType,
+  name: string
+): ChangeRejected {
   const resource = type === 'CLUSTER' ? 'the cluster' : `${type.toLowerCase()} ${name}`
   return new ChangeRejected(`The ACLs do not allow ${principal} the operation ${operation} on ${resource}.`, 403)
 }

@@ -19,7 +19,7 @@ import { counted } from '../format.ts'
 import { incrementalAlterConfigs } from '../requests/configs.ts'
 import { TIMEOUT_MS } from '../requests/sender.ts'
 import {
-  denied,
+  authorizationError,
   errorText,
   type MetadataImage,
   type PartitionImage,
@@ -232,7 +232,7 @@ const ROWS_MAX = 200
 export async function listReassignments(context: TaskContext, topicName: string | null): Promise<ReassignmentList> {
   const { image, principal, isAllowedOverHttp } = context
   const [type, name] = topicName === null ? (['CLUSTER', CLUSTER_NAME] as const) : (['TOPIC', topicName] as const)
-  if (!isAllowedOverHttp('DESCRIBE', type, name)) throw denied(principal, 'DESCRIBE', type, name)
+  if (!isAllowedOverHttp('DESCRIBE', type, name)) throw authorizationError(principal, 'DESCRIBE', type, name)
   const topics = topicName === null ? [...image.topics()] : [image.topicByName(topicName) ?? []].flat()
   const movingPartitions = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
     partitions.filter(isReassigning).map(partition => {

@@ -2,7 +2,7 @@
 import { CLUSTER_NAME, type Operation } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { type Registry, registryPath, type StoredVersion } from '../requests/schemas.ts'
-import { denied, type TaskContext } from './context.ts'
+import { authorizationError, type TaskContext } from './context.ts'
 
 const NOT_FOUND = 404
 /** What each compatibility level guarantees. */
@@ -141,7 +141,8 @@ async function requireWritable(context: TaskContext, operation: Operation, subje
   const unqualifiedSubject = subject?.replace(/^:\.[^:]*:/, '') ?? ''
   const [type, name] =
     unqualifiedSubject === '' ? (['CLUSTER', CLUSTER_NAME] as const) : (['SUBJECT', unqualifiedSubject] as const)
-  if (!context.isAllowedOverHttp(operation, type, name)) throw denied(context.principal, operation, type, name)
+  if (!context.isAllowedOverHttp(operation, type, name))
+    throw authorizationError(context.principal, operation, type, name)
   const path = registryPath('mode', subject ?? '')
   const { mode = '' } = (await context.registry('GET', `${path}?defaultToGlobal=true`)).json as { mode?: string }
   if (mode.startsWith('READONLY')) throw new ChangeRejected(`The mode of ${subject ?? 'the registry'} is ${mode}.`)

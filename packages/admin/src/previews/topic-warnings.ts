@@ -2,10 +2,14 @@
 import { counted } from '../format.ts'
 
 /** Effective values by configuration name. */
-export type Values = ReadonlyMap<string, string | null>
+export type EffectiveConfigValues = ReadonlyMap<string, string | null>
 
 /** `before` is null for a new topic, which has no data to lose. */
-export function configWarnings(before: Values | null, after: Values, replicationFactor: number): string[] {
+export function configWarnings(
+  before: EffectiveConfigValues | null,
+  after: EffectiveConfigValues,
+  replicationFactor: number
+): string[] {
   const isChanged = (name: string): boolean => before === null || before.get(name) !== after.get(name)
   const warnings = before === null ? [] : dataLossWarnings(before, after)
   const minIsr = Number(after.get('min.insync.replicas') ?? Number.NaN)
@@ -31,9 +35,10 @@ export function minIsrWarning(minIsr: number, replicationFactor: number): string
   return `Reduced availability: with ${setup}, writes with acks=all fail while any replica is down.`
 }
 
-function dataLossWarnings(before: Values, after: Values): string[] {
-  const hasPolicy = (values: Values, policy: string): boolean => values.get('cleanup.policy')?.includes(policy) === true
-  const limit = (values: Values, name: string): number => {
+function dataLossWarnings(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {
+  const hasPolicy = (values: EffectiveConfigValues, policy: string): boolean =>
+    values.get('cleanup.policy')?.includes(policy) === true
+  const limit = (values: EffectiveConfigValues, name: string): number => {
     const value = Number(values.get(name) ?? -1)
     return value < 0 || !hasPolicy(values, 'delete') ? Number.POSITIVE_INFINITY : value
   }

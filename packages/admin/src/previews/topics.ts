@@ -16,7 +16,7 @@ import {
 } from './context.ts'
 import { originalReplicas } from './reassignments.ts'
 import { measure } from './replica-sizes.ts'
-import { configWarnings, type Values } from './topic-warnings.ts'
+import { configWarnings, type EffectiveConfigValues } from './topic-warnings.ts'
 
 export async function planCreateTopic(context: TaskContext, requestedChange: ChangeOf<'create-topic'>): Promise<Plan> {
   const { topic: name } = requestedChange
@@ -76,7 +76,7 @@ export async function planTopicConfigs(
     else newOverrides.set(name, value)
   }
   const [before, after] = [valuesOf(context, oldOverrides, topic), valuesOf(context, newOverrides, topic)]
-  const valueText = (name: string, values: Values, overrides: Values): string =>
+  const valueText = (name: string, values: EffectiveConfigValues, overrides: EffectiveConfigValues): string =>
     `${values.get(name) ?? ''}${overrides.has(name) ? '' : ' (default)'}`.trim()
   return {
     change: { ...requestedChange, configs },
@@ -145,7 +145,11 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
   }
 }
 
-function valuesOf({ topicRules }: TaskContext, overrides: ReadonlyMap<string, string>, topic?: TopicImage): Values {
+function valuesOf(
+  { topicRules }: TaskContext,
+  overrides: ReadonlyMap<string, string>,
+  topic?: TopicImage
+): EffectiveConfigValues {
   return new Map(topicRules.effectiveConfigs(overrides, topic).map(({ name, value }) => [name, value]))
 }
 

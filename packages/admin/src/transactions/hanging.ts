@@ -15,7 +15,7 @@ import {
   isOpen,
   listTransactions,
   type OfflinePartition,
-  offlineIn,
+  offlinePartitionsIn,
   offlineText
 } from './transactions.ts'
 
@@ -113,7 +113,7 @@ function openTransactions(
 ): Promise<{ readonly open: OpenTransaction[]; readonly offline: OfflinePartition[] }> {
   return cluster.retry(async () => {
     const { topics } = await cluster.metadata([...partitionsToSearch.keys()])
-    const offline = offlineIn(topics).filter(({ topic, partition }) =>
+    const offline = offlinePartitionsIn(topics).filter(({ topic, partition }) =>
       partitionsToSearch.get(topic)?.includes(partition)
     )
     const transactions: OpenTransaction[] = []

@@ -71,7 +71,7 @@ export async function listTransactions(
         entries.push({ transactionalId, state, producerId, coordinator })
     }
     entries.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
-    return { transactions: entries, offline: offlineIn(topics) }
+    return { transactions: entries, offline: offlinePartitionsIn(topics) }
   })
 }
 
@@ -133,7 +133,7 @@ export interface OfflinePartition {
   readonly replicas: readonly number[]
 }
 
-export function offlineIn(topics: MetadataResponse['topics']): OfflinePartition[] {
+export function offlinePartitionsIn(topics: MetadataResponse['topics']): OfflinePartition[] {
   return topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ leaderId }) => leaderId < 0)

@@ -39,14 +39,14 @@ export function toYaml(sections: object, comments: readonly string[]): string {
   return header + text.replace(UNPRINTABLE, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-export function sorted<T>(entries: Iterable<readonly [string, T]>): (readonly [string, T])[] {
+export function sortedByKey<T>(entries: Iterable<readonly [string, T]>): (readonly [string, T])[] {
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
 function settingsOf(values: Iterable<readonly [string, string]>): Map<string, unknown> | undefined {
   const toScalar = (text: string): unknown =>
     /^(0|-?[1-9]\d*)$/.test(text) ? BigInt(text) : /^(true|false)$/.test(text) ? text === 'true' : text
-  const entries = sorted(values).map(([name, value]) => [name, toScalar(value)] as const)
+  const entries = sortedByKey(values).map(([name, value]) => [name, toScalar(value)] as const)
   return entries.length === 0 ? undefined : new Map(entries)
 }
 
@@ -72,7 +72,7 @@ export function topicEntries(topics: ReadonlyMap<string, Topic>, configs: Readon
       topicConfigs.every(each => each?.get(name)?.isOwn || each?.get(name)?.value === value)
     )
   )
-  const entries = sorted(topics).map(([name, { partitions, replicationFactor }]) => {
+  const entries = sortedByKey(topics).map(([name, { partitions, replicationFactor }]) => {
     const config = settingsEntry(configs.get(name) ?? new Map())
     const defaults = settingsOf(inheritedOf(name).filter(([setting]) => !sharedDefaults.has(setting)))
     return [name, { partitions, replicationFactor, config, defaults }] as const
@@ -84,7 +84,7 @@ export function topicEntries(topics: ReadonlyMap<string, Topic>, configs: Readon
 export function aclEntries(rules: readonly AclRule[]): object[] {
   const keyOf = (rule: AclRule): string =>
     JSON.stringify([rule.principal, rule.resourceType, rule.resourceName, rule.patternType, rule.host])
-  return sorted(Map.groupBy(rules, keyOf)).map(([, entryRules]) => {
+  return sortedByKey(Map.groupBy(rules, keyOf)).map(([, entryRules]) => {
     const { principal, resourceType, resourceName, patternType, host } = entryRules[0] as AclRule
     const [key = ''] = Object.entries(RESOURCE_KEYS).find(([, type]) => type === resourceType) ?? []
     const operations = (permissionType: AclRule['permission']): string[] | undefined => {
@@ -105,13 +105,13 @@ export function aclEntries(rules: readonly AclRule[]): object[] {
 }
 
 export function quotaEntries(quotas: ReadonlyMap<string, Omit<QuotaSpec, 'at'>>): object[] {
-  return sorted(quotas).map(([, { entity, limits }]) => {
+  return sortedByKey(quotas).map(([, { entity, limits }]) => {
     const parts = Object.entries(ENTITY_KEYS).flatMap(([type, [nameKey, defaultKey]]) =>
       entity
         .filter(({ entityType }) => entityType === type)
         .map(({ entityName }) => (entityName === null ? [defaultKey, true] : [nameKey, entityName]))
     )
-    return { ...Object.fromEntries(parts), limits: new Map(sorted(limits)) }
+    return { ...Object.fromEntries(parts), limits: new Map(sortedByKey(limits)) }
   })
 }
 

@@ -30,8 +30,7 @@ export class SharedResult<T> {
   /** Frees an expired result. Call periodically, because results may be large. */
   dropExpired(): void {
     const { clock, ttlMs } = this.#options
-    if (this.#cachedResult !== null && clock.monotonicMs() - this.#cachedResult.atMs >= ttlMs)
-      this.#cachedResult = null
+    if (this.#cachedResult !== null && clock.monotonicMs() - this.#cachedResult.atMs >= ttlMs) this.#cachedResult = null
   }
 
   /** Invalidates the cached result. */

@@ -23,7 +23,7 @@ import {
 import type { BrokerReport } from './view-services.ts'
 
 /** A result is complete only if `missingBrokers` is empty. */
-export interface Gathered<T> {
+export interface GatheredResult<T> {
   readonly value: T
   /** Brokers whose part is missing, because they are down, too slow or still loading it. Sorted. */
   readonly missingBrokers: readonly number[]
@@ -46,25 +46,25 @@ export interface ClusterTransactions {
 /** Each method queries the brokers that own the data. No method rejects because a broker is missing. */
 export interface ClusterView {
   /** Sorted by id; the lag is at most a few seconds old. */
-  groups(): Promise<Gathered<readonly GroupLagView[]>>
+  groups(): Promise<GatheredResult<readonly GroupLagView[]>>
   /**
    * A null value means that the group does not exist or, with `missingBrokers`, that its coordinator is unavailable.
    */
-  group(groupId: string): Promise<Gathered<GroupView | null>>
+  group(groupId: string): Promise<GatheredResult<GroupView | null>>
   /** Like `group`, but without the lag, which is expensive to compute. */
-  groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>>
+  groupDetails(groupId: string): Promise<GatheredResult<GroupDetails | null>>
   /** The share groups, which `groups` omits. Sorted by id. */
-  queues(): Promise<Gathered<readonly QueueView[]>>
+  queues(): Promise<GatheredResult<readonly QueueView[]>>
   /** A null value has the same meaning as for `group`. */
-  queue(groupId: string): Promise<Gathered<QueueDetails | null>>
+  queue(groupId: string): Promise<GatheredResult<QueueDetails | null>>
   /** Names of topics that do not exist are skipped. */
-  topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>>
+  topics(names: readonly string[]): Promise<GatheredResult<readonly ClusterTopic[]>>
   /** Sorted by transactional id. */
-  transactions(): Promise<Gathered<ClusterTransactions>>
+  transactions(): Promise<GatheredResult<ClusterTransactions>>
   /** Sorted by id. Fenced brokers are missing. */
-  brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReport[]>>
+  brokers(options: { readonly withChecks: boolean }): Promise<GatheredResult<readonly BrokerReport[]>>
   /** Null: tiered storage and the continuous backup are off. */
-  remoteStorage(): Promise<Gathered<RemoteStatus | null>>
+  remoteStorage(): Promise<GatheredResult<RemoteStatus | null>>
 }
 
 export interface RemoteStatus extends RemoteSize {

@@ -9,7 +9,7 @@ import {
   type ClusterTopic,
   type ClusterTransactions,
   type ClusterView,
-  type Gathered,
+  type GatheredResult,
   type RemoteStatus,
   type RemoteStatusView,
   remoteStatusOf
@@ -35,7 +35,7 @@ export class GatheringView implements ClusterView {
   readonly #brokers: BrokerCalls<ViewServices>
   readonly #formerCoordinators: BrokerCalls<ViewServices>
   /** Concurrent callers share one round of RPCs. The coordinators cache the lag itself. */
-  readonly #groups: SharedResult<Gathered<readonly GroupLagView[]>>
+  readonly #groups: SharedResult<GatheredResult<readonly GroupLagView[]>>
 
   constructor(options: GatheringViewOptions) {
     this.#options = options
@@ -48,11 +48,11 @@ export class GatheringView implements ClusterView {
     this.#groups = new SharedResult({ clock: options.clock, ttlMs: 0, compute: () => this.#gatherGroups() })
   }
 
-  groups(): Promise<Gathered<readonly GroupLagView[]>> {
+  groups(): Promise<GatheredResult<readonly GroupLagView[]>> {
     return this.#groups.get().finally(() => this.#groups.dropExpired())
   }
 
-  async group(groupId: string): Promise<Gathered<GroupView | null>> {
+  async group(groupId: string): Promise<GatheredResult<GroupView | null>> {
     const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupLag', groupId))
     if (result.value === null) return result
     const missingBrokers = this.#missingLeaders([result.value.lag])
@@ -66,11 +66,11 @@ export class GatheringView implements ClusterView {
     return [...byId.values()].sort((a, b) => a.id - b.id).slice(-TIMELINE_LIMITS.eventsPerGroup)
   }
 
-  groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>> {
+  groupDetails(groupId: string): Promise<GatheredResult<GroupDetails | null>> {
     return this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupMembers', groupId))
   }
 
-  async queues(): Promise<Gathered<readonly QueueView[]>> {
+  async queues(): Promise<GatheredResult<readonly QueueView[]>> {
     if (!this.#options.hasShareGroups()) return { value: [], missingBrokers: [] }
     const { value, missingBrokers } = await this.#fromCoordinators(
       OFFSETS_TOPIC,
@@ -80,13 +80,13 @@ export class GatheringView implements ClusterView {
     return { value, missingBrokers: union(missingBrokers, this.#unmeasuredLeaders(value)) }
   }
 
-  async queue(groupId: string): Promise<Gathered<QueueDetails | null>> {
+  async queue(groupId: string): Promise<GatheredResult<QueueDetails | null>> {
     if (!this.#options.hasShareGroups()) return { value: null, missingBrokers: [] }
     const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeQueue', groupId))
     return result.value === null ? result : { ...result, missingBrokers: this.#unmeasuredLeaders([result.value]) }
   }
 
-  async topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>> {
+  async topics(names: readonly string[]): Promise<GatheredResult<readonly ClusterTopic[]>> {
     const { view, clock } = this.#options
     const byName = new Map<string, TopicView>()
     const pause = timeSlicer(clock, SLICE_MS)
@@ -112,7 +112,7 @@ export class GatheringView implements ClusterView {
     return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unreportedPartitions) }
   }
 
-  async transactions(): Promise<Gathered<ClusterTransactions>> {
+  async transactions(): Promise<GatheredResult<ClusterTransactions>> {
     const [coordinatorResult, hangingResult] = await Promise.all([
       this.#fromCoordinators(
         TRANSACTIONS_TOPIC,
@@ -129,16 +129,16 @@ export class GatheringView implements ClusterView {
     }
   }
 
-  brokers({ withChecks }: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReport[]>> {
+  brokers({ withChecks }: { readonly withChecks: boolean }): Promise<GatheredResult<readonly BrokerReport[]>> {
     return this.#fromBrokers(id => this.#brokers.call(id, 'describeBroker', withChecks))
   }
 
-  async remoteStorage(): Promise<Gathered<RemoteStatus | null>> {
+  async remoteStorage(): Promise<GatheredResult<RemoteStatus | null>> {
     const { value: reports, missingBrokers } = await this.brokers({ withChecks: false })
     return { value: remoteStatusOf(this.#options.view, reports), missingBrokers }
   }
 
-  async #gatherGroups(): Promise<Gathered<readonly GroupLagView[]>> {
+  async #gatherGroups(): Promise<GatheredResult<readonly GroupLagView[]>> {
     const { value, missingBrokers } = await this.#fromCoordinators(
       OFFSETS_TOPIC,
       (id, cursor) => this.#brokers.call(id, 'listGroupLags', cursor),
@@ -164,7 +164,7 @@ export class GatheringView implements ClusterView {
   async #fromCoordinator<T>(
     groupId: string,
     request: (brokerId: number) => Promise<{ readonly found: T | null } | null>
-  ): Promise<Gathered<T | null>> {
+  ): Promise<GatheredResult<T | null>> {
     const lookup = this.#lookup()
     const partitions = lookup.topicByName(OFFSETS_TOPIC)?.partitions ?? []
     const partition = partitionFor(groupId, partitions.length)
@@ -180,7 +180,7 @@ export class GatheringView implements ClusterView {
     topic: string,
     request: (brokerId: number, cursor: string | null) => Promise<CoordinatorPage<Item> | null>,
     idOf: (item: Item) => string
-  ): Promise<Gathered<Item[]>> {
+  ): Promise<GatheredResult<Item[]>> {
     const lookup = this.#lookup()
     const leaders = (lookup.topicByName(topic)?.partitions ?? []).map(({ leader }) => leader)
     const missingShards = new Set(Array.from(leaders.keys()).filter(shard => leaders[shard] === -1))
@@ -203,7 +203,7 @@ export class GatheringView implements ClusterView {
     return { value: items.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)), missingBrokers: ownersOf(lookup, shards) }
   }
 
-  async #fromBrokers<T>(request: (brokerId: number) => Promise<T | null>): Promise<Gathered<T[]>> {
+  async #fromBrokers<T>(request: (brokerId: number) => Promise<T | null>): Promise<GatheredResult<T[]>> {
     const ids = union(this.#options.view.cluster().brokers.map(({ id }) => id))
     const liveIds = this.#liveBrokers()
     const responses = await Promise.all(ids.map(async id => (liveIds.includes(id) ? request(id) : null)))

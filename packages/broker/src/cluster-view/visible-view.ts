@@ -3,7 +3,7 @@
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView, TransactionView } from './broker-view.ts'
-import type { ClusterView, Gathered } from './cluster-view.ts'
+import type { ClusterView, GatheredResult } from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import type { StoreView } from './remote-view.ts'
@@ -116,7 +116,10 @@ function filtersOf(access: HttpAccess) {
   }
 }
 
-async function mapResult<From, To>(result: Promise<Gathered<From>>, map: (value: From) => To): Promise<Gathered<To>> {
+async function mapResult<From, To>(
+  result: Promise<GatheredResult<From>>,
+  map: (value: From) => To
+): Promise<GatheredResult<To>> {
   const { value, missingBrokers } = await result
   return { value: map(value), missingBrokers }
 }

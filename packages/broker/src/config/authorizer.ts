@@ -20,7 +20,7 @@ export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer |
  * Returns warnings for the operator. As in Kafka, each broker configures its own authorizer and authentication, so a
  * broker that lacks them in a secured cluster is probably open by mistake.
  */
-export function accessGaps(
+export function accessControlWarnings(
   { values, protocols }: Pick<Config, 'values' | 'protocols'>,
   { acls, scramUsers }: Readonly<Record<'acls' | 'scramUsers', { readonly size: number }>>
 ): readonly string[] {

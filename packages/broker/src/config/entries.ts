@@ -32,7 +32,7 @@ export interface Settings {
 }
 
 /** The raw value of a setting, taken from the last of `layers` that sets it. */
-export function textIn(layers: readonly Settings[], name: string): string | undefined {
+export function rawTextOf(layers: readonly Settings[], name: string): string | undefined {
   return layers
     .map(
       ({ rawValues, ofListeners, ignored }) =>

@@ -1,6 +1,6 @@
 // Loads the configuration from flags, environment and files, and reports all errors together.
 import { type ClusterConfig, clusterConfig, clusterNotes } from './cluster-settings.ts'
-import { type Diagnostics, type RawValue, type Settings, textIn } from './entries.ts'
+import { type Diagnostics, type RawValue, rawTextOf, type Settings } from './entries.ts'
 import { ConfigErrors } from './errors.ts'
 import { readKafkaImage } from './kafka-image/read-image.ts'
 import { MOUNTED_PROPERTIES } from './kafka-image/variables.ts'
@@ -97,7 +97,7 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
       )
     : null
   const baseLayers = image === null ? [preset, file] : [preset, image.defaults, file, image.variables]
-  const listeners = listenerNamesIn(textIn([...baseLayers, ...overrides], 'listeners') ?? '')
+  const listeners = listenerNamesIn(rawTextOf([...baseLayers, ...overrides], 'listeners') ?? '')
   const layers = [...baseLayers, readEnvironment(environment, diagnostics, listeners), flags]
   diagnostics.problems.push(...flagDiagnostics.problems)
   diagnostics.notes.push(...flagDiagnostics.notes)

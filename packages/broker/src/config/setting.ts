@@ -5,15 +5,15 @@ import { PatternError, patternOfSetting } from './name-pattern.ts'
 export type SettingKind = 'boolean' | 'int' | 'long' | 'double' | 'string' | 'list' | 'enum' | 'password'
 
 /** `no`: read at start only. `cluster`: may be changed at run time, for one broker or for all. */
-export type Dynamic = 'no' | 'cluster'
+export type UpdateMode = 'no' | 'cluster'
 
-export type Parsed<T> = { readonly value: T } | { readonly problem: string }
+export type ParseResult<T> = { readonly value: T } | { readonly problem: string }
 
 /** The definition of a setting: its type, default, documentation, parser and formatter. */
 export interface Setting<T> {
   readonly kind: SettingKind
   readonly default: T
-  readonly dynamic: Dynamic
+  readonly dynamic: UpdateMode
   readonly isSensitive: boolean
   readonly doc: string
   /** Removes secrets from a rejected value before an error message quotes it. */
@@ -21,7 +21,7 @@ export interface Setting<T> {
   /** A description of the allowed values, such as 'a whole number from 1 to 10'. */
   readonly allowed: string
   /** Never throws. The error text describes the allowed values, without the setting's name or value. */
-  parse(text: string): Parsed<T>
+  parse(text: string): ParseResult<T>
   /** The text that `parse` reads as `value`; null for a value that is not set. */
   format(value: T): string | null
 }
@@ -32,7 +32,7 @@ export type ValueOf<S> = S extends Setting<infer T> ? T : never
 interface SettingOptions<T> {
   readonly default: T
   readonly doc: string
-  readonly dynamic?: Dynamic
+  readonly dynamic?: UpdateMode
 }
 
 interface NumberOptions extends SettingOptions<number> {
@@ -185,7 +185,7 @@ export function dynamicSettings<Table extends object>(settings: Table): Table {
 }
 
 /** A broker setting that limits the value which a group may give to `groupSetting`. */
-export function bound(
+export function boundSetting(
   side: 'Lower' | 'Upper',
   groupSetting: string,
   range: Omit<NumberOptions, 'doc'>

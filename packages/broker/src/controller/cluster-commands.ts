@@ -2,7 +2,7 @@
 
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
-import { raiseProblem } from '../metadata/protocol-version.ts'
+import { versionUpgradeProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
@@ -107,7 +107,7 @@ export class ClusterCommands {
     return this.#run(
       'raise_version',
       () => {
-        const problem = raiseProblem(image, version)
+        const problem = versionUpgradeProblem(image, version)
         if (problem !== null) return { records: [], respond: () => apiError('INVALID_UPDATE_VERSION', problem) }
         const isChanged = !validateOnly && version > image.protocolVersion
         return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => NO_ERROR }

@@ -24,7 +24,7 @@ import { AppendError } from '@streambus/storage-log'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { ProduceResult } from '../partition-access/local-access.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
-import type { Appended, Leadership } from '../replica/leadership.ts'
+import type { AppendedBatch, Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
@@ -59,7 +59,7 @@ type PartitionFields = TopicResponse['partitionResponses'][number]
 type PartitionResponse = { -readonly [Field in keyof PartitionFields]: PartitionFields[Field] }
 type PartitionError = ErrorFields & Pick<PartitionFields, 'recordErrors'>
 /** An append that cannot complete synchronously. It gets a copy of the batch, because the read buffer is reused. */
-type AsyncAppend = (copy: Buffer) => Promise<Appended | NotLeaderError>
+type AsyncAppend = (copy: Buffer) => Promise<AppendedBatch | NotLeaderError>
 
 export function produceHandler(services: ProduceServices): HandlerOf<typeof produceApi> {
   return {
@@ -205,7 +205,7 @@ class ProduceCall {
   }
 
   /** Appends the batch now, or in four slow cases returns the work that remains. Throws if the batch is rejected. */
-  #append(leader: Leadership, batch: Buffer): Appended | AsyncAppend {
+  #append(leader: Leadership, batch: Buffer): AppendedBatch | AsyncAppend {
     const { replica } = leader
     const { schemaRules } = replica.settings
     const { schemas } = this.#services
@@ -251,7 +251,7 @@ class ProduceCall {
   }
 
   /** Appends a batch of any size, after verifying with the coordinator any transaction that it begins. */
-  async #verifyAndAppend(leader: Leadership, batch: Buffer): Promise<Appended | NotLeaderError> {
+  async #verifyAndAppend(leader: Leadership, batch: Buffer): Promise<AppendedBatch | NotLeaderError> {
     const { apiVersion } = this.#context
     let admission: number | undefined
     if (beginsTransaction(leader.replica, batch)) {
@@ -269,7 +269,7 @@ class ProduceCall {
   }
 
   /** Completes the response of an appended batch: immediately, or with acks=all once the batch is committed. */
-  #acknowledge(leader: Leadership, appendResult: Appended, response: PartitionResponse): void {
+  #acknowledge(leader: Leadership, appendResult: AppendedBatch, response: PartitionResponse): void {
     response.baseOffset = appendResult.baseOffset
     response.logAppendTimeMs = appendResult.logAppendTimeMs
     response.logStartOffset = leader.replica.clientLogStart
@@ -279,7 +279,7 @@ class ProduceCall {
     leader.replica.probe.produceResponded(response.errorCode)
   }
 
-  #waitForCommit(leader: Leadership, appendResult: Appended, response: PartitionResponse): void {
+  #waitForCommit(leader: Leadership, appendResult: AppendedBatch, response: PartitionResponse): void {
     const complete = (errorCode: number): void => {
       response.errorCode = errorCode
       leader.replica.probe.produceResponded(errorCode)
@@ -376,7 +376,7 @@ function withoutTrailingBytes(records: Buffer): Buffer {
 }
 
 /** A duplicate whose offset is no longer known gets DUPLICATE_SEQUENCE_NUMBER, which clients treat as success. */
-function successCodeOf({ baseOffset }: Appended): number {
+function successCodeOf({ baseOffset }: AppendedBatch): number {
   return baseOffset < 0 ? Errors.DUPLICATE_SEQUENCE_NUMBER.code : Errors.NONE.code
 }
 

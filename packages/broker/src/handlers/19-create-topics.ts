@@ -9,7 +9,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { storedText } from './config-changes.ts'
-import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
+import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { batchesOf, encodeSliced, mapSequentially } from './time-slicing.ts'
@@ -45,7 +45,7 @@ export function createTopicsHandler(
     const createBatch = async (requests: readonly TopicEntries[]): Promise<TopicResponse[]> => {
       const newTopics = requests.map(entries => {
         const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
-        return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : THROTTLED
+        return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : QUOTA_EXCEEDED_ERROR
       })
       const validTopics = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
       const creationResults =

@@ -6,7 +6,7 @@ import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { ApiError, Commands } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { invalid, THROTTLED, TOPIC_DENIED } from './errors.ts'
+import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type RequestContext, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
@@ -55,7 +55,7 @@ export function deleteTopicsHandler(
       const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
       return isWithinQuota
         ? deleteTopic(services.controller, target, topics[i], isMetadataCurrent)
-        : { ...target, ...THROTTLED }
+        : { ...target, ...QUOTA_EXCEEDED_ERROR }
     }
     return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
   })

@@ -1,7 +1,7 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
 import { type CreatePartitionsRequest, createPartitionsApi, Errors } from '@streambus/protocol'
 import { type ApiError, type Commands, PARTITIONS_PER_REQUEST_MAX } from '../controller/controller.ts'
-import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
+import { invalid, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
@@ -23,7 +23,7 @@ export function createPartitionsHandler(
         errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
       const addedCount = count - (controller.image.topicByName(name)?.partitions.length ?? count)
       if (error !== undefined || validateOnly || addedCount <= 0) return error
-      return context.mayChange(addedCount, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
+      return context.mayChange(addedCount, context.apiVersion >= THROTTLED_SINCE) ? undefined : QUOTA_EXCEEDED_ERROR
     }
     const addPartitions = async (topic: TopicRequest): Promise<TopicResponse> => {
       const { name, count, assignments } = topic

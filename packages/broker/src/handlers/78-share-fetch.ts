@@ -7,11 +7,11 @@ import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
 import { ShareFetchCall } from './share/share-fetch-call.ts'
 import {
   acknowledgeAll,
-  codeOf,
   errorResponse,
   NO_LEADER,
   type ShareRequest,
   type ShareServices,
+  shareErrorFields,
   shareResponse
 } from './share/share-request.ts'
 import { partitionKey, ShareSession } from './share/share-session.ts'
@@ -65,11 +65,12 @@ async function respond(services: ShareServices, call: ShareRequest<ShareFetchReq
   for (const { id, error } of ackResults) {
     const response = responseOf(id)
     if (error === null) continue
-    const { errorCode, errorMessage } = codeOf(error)
+    const { errorCode, errorMessage } = shareErrorFields(error)
     Object.assign(response, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage })
   }
   for (const { id, result } of fetchResults) {
-    const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
+    const fields =
+      'errorName' in result ? shareErrorFields(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
   return shareResponse(services, call, partitions.values())
@@ -78,7 +79,7 @@ async function respond(services: ShareServices, call: ShareRequest<ShareFetchReq
 function emptyResponse(partitionIndex: number): MutablePartitionResponse {
   return {
     partitionIndex,
-    ...codeOf(null),
+    ...shareErrorFields(null),
     acknowledgeErrorCode: 0,
     acknowledgeErrorMessage: null,
     currentLeader: NO_LEADER,

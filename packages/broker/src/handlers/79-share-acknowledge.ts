@@ -3,10 +3,10 @@ import { shareAcknowledgeApi } from '@streambus/protocol'
 import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import {
   acknowledgeAll,
-  codeOf,
   errorResponse,
   NO_LEADER,
   type ShareServices,
+  shareErrorFields,
   shareResponse
 } from './share/share-request.ts'
 import { ShareSession } from './share/share-session.ts'
@@ -19,7 +19,7 @@ export function shareAcknowledgeHandler(services: ShareServices): HandlerOf<type
     const ackResults = await acknowledgeAll(services, call)
     const partitions = ackResults.map(
       ({ id, error }) =>
-        [id.topicId, { partitionIndex: id.partition, ...codeOf(error), currentLeader: NO_LEADER }] as const
+        [id.topicId, { partitionIndex: id.partition, ...shareErrorFields(error), currentLeader: NO_LEADER }] as const
     )
     return shareResponse(services, call, partitions)
   })

@@ -31,7 +31,7 @@ export function coordinatorErrorFields(error: unknown): ErrorFields {
 export const TOPIC_CHANGE_DENIED = errorFields('TOPIC_AUTHORIZATION_FAILED', 'Authorization failed.')
 
 /** The client has exceeded its controller mutation quota, and may retry. */
-export const THROTTLED = errorFields('THROTTLING_QUOTA_EXCEEDED', 'The throttling quota has been exceeded.')
+export const QUOTA_EXCEEDED_ERROR = errorFields('THROTTLING_QUOTA_EXCEEDED', 'The throttling quota has been exceeded.')
 
 /** Java clients retry UNKNOWN_TOPIC_OR_PARTITION forever, but report INVALID_TOPIC_EXCEPTION to the application. */
 export function missingTopicError(name: string): number {

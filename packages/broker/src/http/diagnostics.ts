@@ -2,7 +2,7 @@
 import type { Profiler } from 'node:inspector'
 import { getHeapSnapshot } from 'node:v8'
 import type { Clock, Timer } from '@streambus/base'
-import { rounded } from '../observability/telemetry.ts'
+import { roundToThreeDecimals } from '../observability/telemetry.ts'
 
 /** V8's default sampling interval, which costs a few percent of a busy event loop. */
 const SAMPLE_US = 1_000
@@ -88,9 +88,9 @@ export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSign
 function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
   const sortedDelays = delays.toSorted((a, b) => a - b)
   const delayAt = (quantile: number): number =>
-    rounded(sortedDelays[Math.max(0, Math.ceil(quantile * sortedDelays.length) - 1)] ?? 0)
+    roundToThreeDecimals(sortedDelays[Math.max(0, Math.ceil(quantile * sortedDelays.length) - 1)] ?? 0)
   const sum = sortedDelays.reduce((total, delay) => total + delay, 0)
-  const mean = rounded(sum / Math.max(1, sortedDelays.length))
+  const mean = roundToThreeDecimals(sum / Math.max(1, sortedDelays.length))
   return { min: delayAt(0), mean, p50: delayAt(0.5), p90: delayAt(0.9), p99: delayAt(0.99), max: delayAt(1) }
 }
 

@@ -5,7 +5,7 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
 import { bindHealth } from '../observability/metrics/broker.ts'
 import type { DiskProbe } from './disk-probe.ts'
-import { type CheckResult, Health, type HealthCheck, worse } from './health.ts'
+import { type CheckResult, Health, type HealthCheck, worseState } from './health.ts'
 
 const OK: CheckResult = { state: 'ok', message: '' }
 
@@ -183,7 +183,7 @@ function warn(message: string): CheckResult {
 }
 
 function combineResults(problems: readonly CheckResult[]): CheckResult {
-  const state = problems.reduce<CheckResult['state']>((worst, problem) => worse(worst, problem.state), 'ok')
+  const state = problems.reduce<CheckResult['state']>((worst, problem) => worseState(worst, problem.state), 'ok')
   return { state, message: problems.map(({ message }) => message).join('; ') }
 }
 

@@ -115,7 +115,7 @@ export class Health {
 }
 
 /** The worse of two states. */
-export function worse(a: CheckState, b: CheckState): CheckState {
+export function worseState(a: CheckState, b: CheckState): CheckState {
   return CHECK_STATES.indexOf(a) >= CHECK_STATES.indexOf(b) ? a : b
 }
 

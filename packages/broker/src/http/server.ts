@@ -67,7 +67,7 @@ export interface AdminServerOptions extends Telemetry {
   readonly limits?: Partial<AdminLimits>
 }
 
-export interface BoundHttp {
+export interface BoundHttpAddress {
   readonly host: string
   readonly port: number
   readonly isTls: boolean
@@ -185,8 +185,8 @@ export class AdminServer {
   }
 
   /** Rejects with the system's error when the address cannot be bound. */
-  start(): Promise<BoundHttp> {
-    const { promise, resolve, reject } = Promise.withResolvers<BoundHttp>()
+  start(): Promise<BoundHttpAddress> {
+    const { promise, resolve, reject } = Promise.withResolvers<BoundHttpAddress>()
     this.#server.once('error', reject)
     this.#server.listen({ host: this.#options.host, port: this.#options.port }, () => {
       this.#server.off('error', reject)

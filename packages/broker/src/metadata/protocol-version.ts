@@ -3,7 +3,7 @@ import { LOG_COMPARISON_VERSION, metadataLevelOf } from '../rpc/table.ts'
 import type { MetadataImage } from './image.ts'
 
 /** Why `version` cannot be enabled, or null. Brokers that are down must support it too, or they could not restart. */
-export function raiseProblem(image: MetadataImage, version: number): string | null {
+export function versionUpgradeProblem(image: MetadataImage, version: number): string | null {
   const level = metadataLevelOf(version)
   if (version < image.protocolVersion) {
     return `metadata.version is ${metadataLevelOf(image.protocolVersion)} and cannot be lowered to ${level}`

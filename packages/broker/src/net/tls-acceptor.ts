@@ -7,7 +7,7 @@ import { TlsProblem } from '../security/tls/material.ts'
 import type { Acceptor, HandshakeListener } from './acceptor.ts'
 import type { HandshakeProbe } from './connection-probe.ts'
 import { explainSilentClose, type HandshakeDetails, handshakeProblem } from './tls-problems.ts'
-import { TlsSocket, type TlsSocketOptions, tlsStream, verifyProblem } from './tls-socket.ts'
+import { certificateVerifyError, TlsSocket, type TlsSocketOptions, tlsStream } from './tls-socket.ts'
 
 export interface TlsAcceptorOptions {
   readonly cert?: string
@@ -84,7 +84,7 @@ export class TlsAcceptor implements Acceptor {
     }
     socket.once('secure', () => {
       const peerCertificate = requestCert ? socket.getPeerX509Certificate() : undefined
-      const problem = peerCertificate === undefined ? null : verifyProblem(socket)
+      const problem = peerCertificate === undefined ? null : certificateVerifyError(socket)
       if (problem !== null) return end(`the client's certificate is rejected: ${problem}`)
       if (peerCertificate === undefined && rejectUnauthorized)
         return end('the client has no certificate, but one is required')

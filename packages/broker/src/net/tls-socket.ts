@@ -6,7 +6,7 @@ import { takeHandle } from './acceptor.ts'
 
 export interface TlsSocketOptions {
   readonly secureContext: tls.SecureContext
-  /** Requests a client certificate. `verifyProblem` reports whether it is valid. */
+  /** Requests a client certificate. `certificateVerifyError` reports whether it is valid. */
   readonly requestCert: boolean
   /** Rejects a client without a certificate during the handshake, so that it gets a TLS alert. */
   readonly rejectUnauthorized: boolean
@@ -71,7 +71,7 @@ export function tlsStream(tcpSocket: net.Socket, tlsOptions: TlsSocketOptions): 
 }
 
 /** OpenSSL's reason why the client certificate is invalid, or null if it is valid. Call it after the handshake. */
-export function verifyProblem(socket: tls.TLSSocket): string | null {
+export function certificateVerifyError(socket: tls.TLSSocket): string | null {
   const { _handle } = socket as unknown as Internals
   return _handle === null ? 'the connection is closed' : (_handle.verifyError()?.message ?? null)
 }

@@ -16,7 +16,7 @@ export interface Telemetry extends Logging {
 }
 
 /** Rounds a duration to three decimals, for log fields and JSON responses. */
-export function rounded(value: number): number {
+export function roundToThreeDecimals(value: number): number {
   return Math.round(value * 1000) / 1000
 }
 

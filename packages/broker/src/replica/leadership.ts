@@ -36,7 +36,7 @@ const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
  */
 const NOT_VERIFIED = -2
 
-export interface Appended {
+export interface AppendedBatch {
   readonly isDuplicate: boolean
   readonly baseOffset: number
   readonly lastOffset: number
@@ -227,7 +227,7 @@ export class Leadership {
    * Validates `batch` as exactly one batch from a producer and appends it, stamping its header in place.
    * Throws InvalidRecordError or AppendError; then nothing has changed. `admission`: see Log.transactionOf.
    */
-  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Appended {
+  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): AppendedBatch {
     return this.#validateAndAppend(batch, this.#batchRules(apiVersion), admission)
   }
 
@@ -235,7 +235,11 @@ export class Leadership {
    * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced,
    * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
-  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLeaderError> {
+  async appendLarge(
+    batch: Buffer,
+    apiVersion: number,
+    admission = NOT_VERIFIED
+  ): Promise<AppendedBatch | NotLeaderError> {
     const rules = { ...this.#batchRules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
     const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, VALIDATION_SLICE_MS))
     if (this.#endedBy !== null) return this.#endedBy
@@ -247,7 +251,7 @@ export class Leadership {
     )
   }
 
-  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number): Appended {
+  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number): AppendedBatch {
     const { settings, probe } = this.replica
     const { flushPolicy, compressionType } = settings
     let bytes = batch
@@ -289,7 +293,7 @@ export class Leadership {
   }
 
   /** Appends a transaction marker. A duplicate marker is harmless. Throws AppendError or DiskError. */
-  appendMarker(marker: EndMarker): Appended {
+  appendMarker(marker: EndMarker): AppendedBatch {
     const { log, watermark } = this.replica
     const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
     if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
@@ -302,7 +306,7 @@ export class Leadership {
   }
 
   /** Appends a batch that this broker has built. Throws AppendError, DiskError. */
-  appendInternal(batch: Buffer, admission?: number): Appended {
+  appendInternal(batch: Buffer, admission?: number): AppendedBatch {
     const { log, settings } = this.replica
     const options = {
       leaderEpoch: this.epoch,
@@ -317,7 +321,7 @@ export class Leadership {
   }
 
   /** Notifies `waiter` when `appended` is committed, possibly synchronously. */
-  whenCommitted(appended: Appended, timeoutMs: number, waiter: CommitWaiter): void {
+  whenCommitted(appended: AppendedBatch, timeoutMs: number, waiter: CommitWaiter): void {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark) return waiter.committed()
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
@@ -328,7 +332,7 @@ export class Leadership {
   }
 
   /** Starts the fsync of a batch that no request waits for, because consumers see only durable records. */
-  commitLater(appended: Appended): void {
+  commitLater(appended: AppendedBatch): void {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
     const nowMs = clock.monotonicMs()

@@ -37,7 +37,7 @@ export interface ShareLoad extends SharePartitionId {
   readonly fromSlot: number
 }
 
-export interface ShareLoaded {
+export interface ShareLoadResponse {
   readonly progress: ShareProgress
   /** The pages, by ascending slot. */
   readonly pages: readonly SharePage[]

@@ -5,14 +5,14 @@ import { type ErrorName, Errors } from '@streambus/protocol'
 import { WRITE_TIMEOUT_MS } from '../partition-access/cluster-access.ts'
 import { DataAccessError, type Outcome } from '../partition-access/partition-access.ts'
 import type { Route, Router } from '../partition-access/router.ts'
-import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../rpc/share-state.ts'
+import type { ShareLoad, ShareLoadResponse, SharePage, ShareWrite } from '../rpc/share-state.ts'
 
 /** Keeps requests small, because they share the inter-broker connection with Raft. */
 const REQUEST_BYTES_MAX = 512 * 1024
 
 export interface StateStore {
   /** Loads the whole state of a share partition. Rejects with DataAccessError. */
-  load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoaded, 'nextSlot'>>
+  load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoadResponse, 'nextSlot'>>
   /** Calls `take` at the end of this event loop turn, and resolves with null once that write is committed. */
   write(take: () => ShareWrite): Promise<DataAccessError | null>
 }
@@ -22,7 +22,7 @@ export interface StateClientOptions {
   readonly router: Router
   /** Returns the broker id of the group's coordinator, or −1 if there is none. */
   readonly coordinatorOf: (groupId: string) => number
-  readonly load: (brokerId: number, request: ShareLoad) => Promise<ShareLoaded>
+  readonly load: (brokerId: number, request: ShareLoad) => Promise<ShareLoadResponse>
   readonly write: (brokerId: number, writes: readonly ShareWrite[]) => Promise<readonly string[]>
 }
 
@@ -39,7 +39,7 @@ export class StateClient implements StateStore {
     this.#options = options
   }
 
-  async load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoaded, 'nextSlot'>> {
+  async load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoadResponse, 'nextSlot'>> {
     const { router, load } = this.#options
     const pages: SharePage[] = []
     for (let fromSlot = 0; ; ) {

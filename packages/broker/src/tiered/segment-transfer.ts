@@ -8,7 +8,7 @@ import { reconcileEpochs } from '../replica/batch-epochs.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { RemoteProbe } from './remote-probe.ts'
-import type { OwnStore, Stores } from './stores.ts'
+import type { Stores, VerifiedStore } from './stores.ts'
 import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 
 /** The maximum size of a segment object. A batch that exceeds it gets its own object. */
@@ -39,7 +39,7 @@ export function objectBytesOf(replica: Replica, dueSegment: DueSegment): number 
  */
 export async function uploadSegment(
   { clock, prng, buffers, probe }: UploadHost,
-  { store }: OwnStore,
+  { store }: VerifiedStore,
   leadership: Leadership,
   due: DueSegment
 ): Promise<RemoteSegment | null> {
@@ -62,7 +62,7 @@ export async function uploadSegment(
 /** Uploads an empty batch for `remoteGap`, which keeps the remote log contiguous. Rejects with StoreError. */
 export async function uploadGap(
   { prng }: TransferHost,
-  { store }: OwnStore,
+  { store }: VerifiedStore,
   replica: Replica,
   { fromOffset, untilOffset }: LostRange
 ): Promise<RemoteSegment> {
@@ -80,7 +80,7 @@ export async function uploadGap(
 /** Downloads and verifies a segment that has an `origin`, and stores it under the same key. Rejects with StoreError. */
 export async function copySegment(
   { stores }: TransferHost,
-  { store }: OwnStore,
+  { store }: VerifiedStore,
   replica: Replica,
   segment: RemoteSegment
 ): Promise<void> {

@@ -22,7 +22,7 @@ const RETRY_MS = 1_000
 const SHARED_STORE_HINT =
   'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
 
-export interface OwnStore {
+export interface VerifiedStore {
   readonly store: ObjectStore
   readonly storeId: string
 }
@@ -51,7 +51,7 @@ export class ForeignStore extends StoreError {
 export class UnclaimedStore extends StoreError {}
 
 interface OwnerCheck {
-  readonly result: Promise<OwnStore>
+  readonly result: Promise<VerifiedStore>
   storeId: string | undefined
   untilMs: number
 }
@@ -73,7 +73,7 @@ export class Stores {
   }
 
   /** The cluster's verified store. Call it for each task: it is cached, and can change. Rejects with StoreError. */
-  async own(): Promise<OwnStore> {
+  async own(): Promise<VerifiedStore> {
     const verifiedStore = await this.#checkOwner()
     if (this.#options.isActiveController()) {
       this.#copyCheck ??= requireNoStaleCopy(this.#options, verifiedStore.store).catch((error: unknown) => {
@@ -86,7 +86,7 @@ export class Stores {
   }
 
   /** Checks only the store's owner. That suffices for reads, which a stale copy of the cluster may still make. */
-  #checkOwner(): Promise<OwnStore> {
+  #checkOwner(): Promise<VerifiedStore> {
     const { clock, controller } = this.#options
     const lastCheck = this.#check
     const storeId = (): string | undefined => controller.image.remote.store?.storeId
@@ -137,7 +137,7 @@ export class Stores {
     return storePromise
   }
 
-  async #verify(): Promise<OwnStore> {
+  async #verify(): Promise<VerifiedStore> {
     const { controller, clusterId, isActiveController } = this.#options
     const store = await this.open()
     const owner = (await readOwner(store)) ?? (await this.#claim(store))

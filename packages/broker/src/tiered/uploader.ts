@@ -11,7 +11,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
-import type { OwnStore } from './stores.ts'
+import type { VerifiedStore } from './stores.ts'
 import { TransferQueue } from './transfer-queue.ts'
 import { dueSegments } from './upload-lag.ts'
 
@@ -154,7 +154,7 @@ export class Uploader {
     return true
   }
 
-  async #uploadDue(store: OwnStore, leadership: Leadership): Promise<RemoteSegment | null> {
+  async #uploadDue(store: VerifiedStore, leadership: Leadership): Promise<RemoteSegment | null> {
     const [dueSegment] = dueSegments(leadership.replica, this.#options.retentionNowMs())
     if (dueSegment === undefined) return null
     this.#charge(objectBytesOf(leadership.replica, dueSegment))

@@ -23,7 +23,7 @@ import type { RequestContext } from '../../src/handlers/handler.ts'
 import { ShareSessions } from '../../src/handlers/share/share-sessions.ts'
 import { DataAccessError } from '../../src/partition-access/partition-access.ts'
 import { Router } from '../../src/partition-access/router.ts'
-import type { ShareLoad, ShareLoaded, ShareProgress, ShareWrite } from '../../src/rpc/share-state.ts'
+import type { ShareLoad, ShareLoadResponse, ShareProgress, ShareWrite } from '../../src/rpc/share-state.ts'
 import { OPEN_ACCESS } from '../../src/security/access.ts'
 import type { Session } from '../../src/security/session.ts'
 import type { AcknowledgementBatch } from '../../src/share/acknowledge.ts'
@@ -62,7 +62,7 @@ class Coordinator {
   }
 
   /** Returns two pages at a time. */
-  async load({ partition, ownerId, fromSlot }: ShareLoad): Promise<ShareLoaded> {
+  async load({ partition, ownerId, fromSlot }: ShareLoad): Promise<ShareLoadResponse> {
     if (!this.hasGroup) throw new DataAccessError('GROUP_ID_NOT_FOUND', 'no such group')
     const state = Object.assign(this.stateOf(partition), { ownerId })
     const left = [...state.pages].filter(([slot]) => slot >= fromSlot).sort(([a], [b]) => a - b)

@@ -150,12 +150,12 @@ function toCliError(error: unknown, { args: [topic], options: { group } }: Call<
 }
 
 async function openSchemas(call: Call<ConsumeOptions>): Promise<ReadSchemas> {
-  const [{ ReadSchemas: Schemas, warner }, { SchemaRegistry }] = await Promise.all([
+  const [{ ReadSchemas: Schemas, warningPrinter }, { SchemaRegistry }] = await Promise.all([
     import('../schema/record-schemas.ts'),
     import('../schema/registry.ts')
   ])
   return new Schemas(await SchemaRegistry.of(call), {
-    warn: warner(call.io.stderr),
+    warn: warningPrinter(call.io.stderr),
     hasLogicalTypes: call.options.logicalTypes === true
   })
 }

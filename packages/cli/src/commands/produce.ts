@@ -177,10 +177,14 @@ async function sendSource(
 type Encoder = ((json: Buffer) => Buffer) | null
 
 async function encodersOf(call: Call<ProduceOptions>): Promise<{ key: Encoder; value: Encoder }> {
-  const { fieldEncoder, warner } = await import('../schema/record-schemas.ts')
+  const { fieldEncoder, warningPrinter } = await import('../schema/record-schemas.ts')
   const { SchemaRegistry } = await import('../schema/registry.ts')
   const { schema, keySchema, message, keyMessage } = call.options
-  const [registry, topic, warn] = [await SchemaRegistry.of(call), call.args[0] as string, warner(call.io.stderr)]
+  const [registry, topic, warn] = [
+    await SchemaRegistry.of(call),
+    call.args[0] as string,
+    warningPrinter(call.io.stderr)
+  ]
   return {
     key: keySchema ? await fieldEncoder(registry, { topic, field: 'key' }, { warn, message: keyMessage }) : null,
     value: schema ? await fieldEncoder(registry, { topic, field: 'value' }, { warn, message }) : null

@@ -26,7 +26,7 @@ export async function start(call: Call<StartOptions>): Promise<number> {
   const { io, options } = call
   if (options.withParent === true) stopWithParent()
   try {
-    const baseOptions = givenSettings(options)
+    const baseOptions = settingsFromFlags(options)
     const file = options.apply ?? (io.env['STREAMBUS_APPLY']?.trim() || undefined)
     const hook =
       file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, baseOptions, call)
@@ -86,7 +86,7 @@ async function startLocalCluster(count: number, runOptions: SharedOptions, io: I
 }
 
 /** Converts the flags into settings. */
-export function givenSettings(options: StartOptions): RunOptions {
+export function settingsFromFlags(options: StartOptions): RunOptions {
   const flags: Record<string, string> = Object.create(null) as Record<string, string>
   for (const { name, value } of parsePairs(options.set ?? [], '--set')) flags[name] = value
   if (options.listeners !== undefined) flags['listeners'] = options.listeners

@@ -1,5 +1,5 @@
 // The options and environment variables that name a broker (--bootstrap, --admin), shared by all commands.
-export interface NamedBroker {
+export interface BrokerAddresses {
   readonly bootstrap: string
   /** Undefined: the broker's `admin.listener` is used. */
   readonly admin: string | undefined
@@ -24,7 +24,7 @@ export const CLIENT_OPTIONS = {
 } as const
 
 /** Defaults from the environment. An empty variable counts as unset. */
-export function brokerOf(env: Readonly<Record<string, string | undefined>>): NamedBroker {
+export function brokerOf(env: Readonly<Record<string, string | undefined>>): BrokerAddresses {
   return {
     bootstrap: env['STREAMBUS_BOOTSTRAP']?.trim() || '127.0.0.1:9092',
     admin: env['STREAMBUS_ADMIN']?.trim() || undefined

@@ -5,7 +5,7 @@ import type { Sink } from '../sink.ts'
 
 const UPDATE_INTERVAL_MS = 500
 
-export interface Amount {
+export interface ProgressTotals {
   /** Undefined if only bytes are counted. */
   readonly records?: number
   readonly bytes: number
@@ -16,12 +16,12 @@ export class Progress {
   readonly #clock: Clock
   readonly #sink: Sink
   readonly #isShown: boolean
-  readonly #amount: () => Amount
+  readonly #amount: () => ProgressTotals
   readonly #startedMs: number
   #timer: Timer | null = null
-  #lastSample: Amount & { readonly atMs: number }
+  #lastSample: ProgressTotals & { readonly atMs: number }
 
-  constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => Amount }) {
+  constructor(options: { clock: Clock; sink: Sink; isShown: boolean; amount: () => ProgressTotals }) {
     this.#clock = options.clock
     this.#sink = options.sink
     this.#isShown = options.isShown
@@ -67,11 +67,11 @@ export class Progress {
   }
 }
 
-function describe({ records, bytes }: Amount): string {
+function describe({ records, bytes }: ProgressTotals): string {
   return `${records === undefined ? '' : `${formatCount(records)} records, `}${formatBytes(bytes)}`
 }
 
-function rate({ records, bytes }: Amount, elapsedMs: number): string {
+function rate({ records, bytes }: ProgressTotals, elapsedMs: number): string {
   const seconds = Math.max(elapsedMs, 1) / 1000
   const recordRate = records === undefined ? '' : `${formatCount(Math.round(records / seconds))} records/s, `
   return `${recordRate}${formatBytes(Math.round(bytes / seconds))}/s`

@@ -14,7 +14,7 @@ const WARNINGS_MAX = 20
 export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
 /** Prints each warning once. */
-export function warner(stderr: { line(text: string): void }): (text: string) => void {
+export function warningPrinter(stderr: { line(text: string): void }): (text: string) => void {
   const printedWarnings = new Set<string>()
   return text => {
     if (printedWarnings.has(text) || printedWarnings.size > WARNINGS_MAX) return

@@ -43,7 +43,7 @@ export interface GroupDescription {
 }
 
 /** A group's description, or its error: usually GROUP_ID_NOT_FOUND. */
-export type Described =
+export type DescribeGroupResult =
   | { readonly groupId: string; readonly group: GroupDescription; readonly error: null }
   | { readonly groupId: string; readonly group: null; readonly error: BrokerError }
 
@@ -54,7 +54,7 @@ type ConsumerResponse = ConsumerGroupDescribeResponse['groups'][number]
  * Describes groups of both protocols, in no particular order. ConsumerGroupDescribe (KIP-848) goes first, because
  * DescribeGroups reports such groups as dead. Retriable errors are retried; other errors are returned per group.
  */
-export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Described[]> {
+export function describeGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<DescribeGroupResult[]> {
   return fromCoordinators(cluster, groupIds, async (connection, { nodeId, keys: ids }) => {
     const consumer = await describeConsumer(connection, ids)
     const results = consumer
@@ -73,7 +73,7 @@ export function unknownGroup(groupId: string): BrokerError {
   return new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, 'does not exist')
 }
 
-export function isUnknownGroup({ error }: Described): boolean {
+export function isUnknownGroup({ error }: DescribeGroupResult): boolean {
   return error?.code === Errors.GROUP_ID_NOT_FOUND.code
 }
 
@@ -88,7 +88,7 @@ async function describeConsumer(
   return groups.filter(({ errorCode }) => errorCode !== Errors.UNSUPPORTED_VERSION.code)
 }
 
-function classicResult(response: ClassicResponse, nodeId: number): Described {
+function classicResult(response: ClassicResponse, nodeId: number): DescribeGroupResult {
   const { groupId, errorCode, groupState } = response
   const isUnknown = errorCode === Errors.GROUP_ID_NOT_FOUND.code || (errorCode === 0 && groupState === 'Dead')
   if (isUnknown) return { groupId, group: null, error: unknownGroup(groupId) }
@@ -98,7 +98,7 @@ function classicResult(response: ClassicResponse, nodeId: number): Described {
 function resultOf(
   { groupId, errorCode, errorMessage }: ClassicResponse | ConsumerResponse,
   group: () => GroupDescription
-): Described {
+): DescribeGroupResult {
   if (errorCode === 0) return { groupId, group: group(), error: null }
   const error = new BrokerError(errorByCode(errorCode), `group ${groupId}`, errorMessage)
   if (error.retriable) throw error

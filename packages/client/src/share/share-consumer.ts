@@ -15,7 +15,7 @@ import { grantFetches } from './fetch-grants.ts'
 import type { LockLostError } from './lock-lost-error.ts'
 import { type Delivery, type Lock, PartitionLocks } from './partition-locks.ts'
 import { type Assignment, isFatal, type ShareContext, ShareMember } from './share-member.ts'
-import { type Acquired, type LockTerms, ShareSession } from './share-session.ts'
+import { type LockTerms, type ShareFetchPartition, ShareSession } from './share-session.ts'
 
 export interface ShareConsumerOptions {
   /** Several consumers may share this client. The caller closes it. */
@@ -257,7 +257,7 @@ export class ShareConsumer {
     return session
   }
 
-  #deliver(locks: PartitionLocks, acquired: Acquired, terms: LockTerms): number {
+  #deliver(locks: PartitionLocks, acquired: ShareFetchPartition, terms: LockTerms): number {
     const { topic, onDelivery, onRetry } = this.#options
     const deliveries: Delivery[] = []
     walkAcquired(acquired, {

@@ -15,7 +15,7 @@ import type { Grant, Source } from './fetch-grants.ts'
 import { type Ack, acknowledgementBatches, type Delivery, type Lock, type PartitionLocks } from './partition-locks.ts'
 import type { ShareContext } from './share-member.ts'
 
-export type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
+export type ShareFetchPartition = ShareFetchResponse['responses'][number]['partitions'][number]
 
 /** The initial properties of a lock. */
 export type LockTerms = Pick<Lock, 'sinceMs' | 'durationMs' | 'canRenew'> & Pick<Delivery, 'canGiveBack'>
@@ -26,7 +26,7 @@ export interface ShareSessionOptions extends ShareContext {
   readonly isAssigned: (partition: number) => boolean
   readonly locksOf: (partition: number) => PartitionLocks
   /** Returns the number of records that it delivered. */
-  readonly onAcquired: (locks: PartitionLocks, acquired: Acquired, terms: LockTerms) => number
+  readonly onAcquired: (locks: PartitionLocks, acquired: ShareFetchPartition, terms: LockTerms) => number
   /** Called when the session opens and after each response. `isFilled`: a long poll returned MaxRecords records. */
   readonly onProgress: (isFilled: boolean) => void
   /** Called after an error has removed a partition from the session. */
@@ -41,7 +41,7 @@ interface Request {
   readonly sentMs: number
 }
 
-type PartitionResult = Pick<Acquired, 'partitionIndex' | 'errorCode' | 'errorMessage'>
+type PartitionResult = Pick<ShareFetchPartition, 'partitionIndex' | 'errorCode' | 'errorMessage'>
 
 const MISSING_RESULT: PartitionResult = {
   partitionIndex: -1,

@@ -8,7 +8,7 @@ import { consumeCommand } from '../command.ts'
 import { Command, ErrorNotice } from '../components.ts'
 import { counted, formatInteger, formatTime } from '../format.ts'
 import { html } from '../html.ts'
-import { type Streaming, useRecords } from '../record-stream.ts'
+import { type StreamHandle, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
 import { FieldText, RecordDetails } from './record.ts'
 import { queryOf, RecordFilter } from './record-filter.ts'
@@ -53,7 +53,7 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   `
 }
 
-function Status({ stream }: { readonly stream: Streaming }): VNode {
+function Status({ stream }: { readonly stream: StreamHandle }): VNode {
   const { records, done, total, skipped, isRunning, rest, stop } = stream
   const isLive = route.value.query.get('from') === 'live'
   const fraction = total === 0 ? 1 : done / total
@@ -74,7 +74,7 @@ function Status({ stream }: { readonly stream: Streaming }): VNode {
   </div>`
 }
 
-function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: Streaming }): VNode | null {
+function Problems({ stream: { records, unavailable, undecodable } }: { readonly stream: StreamHandle }): VNode | null {
   const subjectOf = (group: readonly PartitionProblem[]): string =>
     group.length === 1
       ? `Partition ${group[0]?.partition} is`
@@ -92,7 +92,7 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
   return html`<p class="notice partial" role="alert"><b>These results are incomplete.</b> ${sentences.join(' ')}</p>`
 }
 
-function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: Streaming }): VNode | null {
+function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: StreamHandle }): VNode | null {
   const [expandedId, setExpandedId] = useState(route.value.query.get('open') ?? '')
   const { records, isRunning, rest, problem } = stream
   if (records.length === 0) {

@@ -7,7 +7,7 @@ import { produceCommand } from '../command.ts'
 import { Command, ErrorNotice } from '../components.ts'
 import { html } from '../html.ts'
 import { recordUrl, route } from '../route.ts'
-import { producedOf, sourceTopicOf, textsOf } from '../written-record.ts'
+import { recordFromForm, sourceTopicOf, textsOf } from '../written-record.ts'
 import { fetchFullRecord } from './record.ts'
 
 interface WriteProps {
@@ -57,7 +57,7 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Reco
       return typeof value === 'string' ? value : ''
     }
     const formTexts = { key: text('key'), value: text('value'), headers: text('headers') }
-    const body = { topic: text('topic').trim(), partition: null, ...producedOf(formTexts, record) }
+    const body = { topic: text('topic').trim(), partition: null, ...recordFromForm(formTexts, record) }
     try {
       const position = await requestJson<Pick<ProduceResult, 'partition' | 'offset'>>('records', { body })
       setResult({ topic: body.topic, ...position, command: produceCommand(body, bootstrap) })

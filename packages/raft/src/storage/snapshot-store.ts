@@ -15,7 +15,7 @@ export interface SnapshotDatabase {
   keys(range: { readonly gt: string; readonly lt: string }): { all(): Promise<string[]> }
 }
 
-export interface FoundSnapshot {
+export interface StoredSnapshot {
   readonly info: SnapshotInfo
   readonly pieces: readonly Buffer[]
 }
@@ -45,7 +45,7 @@ export class SnapshotStore {
   /**
    * Returns the latest readable snapshot. `isCorrupt` is true if a later one is unreadable; that one is not deleted.
    */
-  async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isCorrupt: boolean }> {
+  async open(): Promise<{ readonly latest: StoredSnapshot | null; readonly isCorrupt: boolean }> {
     await this.#database.open()
     await this.#findPartialTransfer()
     for (const key of (await this.#keys('manifest/')).toReversed()) {
@@ -129,7 +129,7 @@ export class SnapshotStore {
     return storedSnapshot?.pieces ?? null
   }
 
-  async #read(key: string): Promise<FoundSnapshot | null> {
+  async #read(key: string): Promise<StoredSnapshot | null> {
     const manifest = await this.#readManifest(key)
     const pieces = manifest === null ? null : await this.#readPieces(manifest, manifest.pieceCount)
     if (manifest === null || pieces === null) return null

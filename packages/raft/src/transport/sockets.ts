@@ -5,7 +5,7 @@ import type { TLSSocket } from 'node:tls'
 
 export type Socket = net.Socket
 
-export interface Listening {
+export interface ListeningServer {
   /** The listen address, with the bound port in place of port 0. */
   readonly address: string
   close(): void
@@ -15,7 +15,7 @@ export interface Listening {
 export interface Sockets {
   dial(address: string): Socket
   /** An address without a host listens on all interfaces. */
-  listen(address: string, accept: (socket: Socket) => void): Promise<Listening>
+  listen(address: string, accept: (socket: Socket) => void): Promise<ListeningServer>
 }
 
 /** The mTLS credentials. Both peers must present a certificate signed by `ca`. */
@@ -90,7 +90,7 @@ export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError:
 /** Matches the codes of TLS errors, as opposed to network errors. */
 const TLS_ERROR_CODES = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
 
-function listen(server: net.Server, address: string): Promise<Listening> {
+function listen(server: net.Server, address: string): Promise<ListeningServer> {
   const { host, port } = parseEndpoint(address)
   return new Promise((resolve, reject) => {
     server.once('error', reject)

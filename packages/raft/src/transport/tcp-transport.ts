@@ -16,7 +16,7 @@ import {
 } from './handshake.ts'
 import { Link, type LinkListener } from './link.ts'
 import { MessageCodec } from './message-codec.ts'
-import { isRemote, type Listening, type Socket, type Sockets } from './sockets.ts'
+import { isRemote, type ListeningServer, type Socket, type Sockets } from './sockets.ts'
 
 export interface TransportLimits {
   /** Maximum size of one message; larger than the largest command. */
@@ -78,7 +78,7 @@ export class TcpTransport {
   /** The peers of inbound connections. A joining node needs their addresses to respond to a leader it does not know. */
   readonly #inboundPeers = new Map<Socket, Member>()
   #address = ''
-  #server: Listening | null = null
+  #server: ListeningServer | null = null
   #keepaliveTimer: Timer | null = null
   /** The number of messages that could not be sent. */
   lostCount = 0

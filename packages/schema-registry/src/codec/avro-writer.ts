@@ -22,7 +22,7 @@ import {
 import { decimalOf, decimalText, fromTwosComplement, scaledInteger, twosComplement } from '../schema/decimal.ts'
 import { digitsOf, isArray, isObject, type Json, member, parseJson, writeJson } from '../schema/json-text.ts'
 import { parseTime } from '../schema/time-text.ts'
-import { floatingNumber, invalid, wellFormed, wholeNumber } from './json-input.ts'
+import { checkWellFormed, floatingNumber, invalid, wholeNumber } from './json-input.ts'
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
 
@@ -72,7 +72,7 @@ export class AvroWriter {
         )
       case 'string':
         return this.#writeLengthPrefixed(
-          Buffer.from(typeof value === 'string' ? wellFormed(value) : invalid(type.kind, value))
+          Buffer.from(typeof value === 'string' ? checkWellFormed(value) : invalid(type.kind, value))
         )
       case 'bytes':
         return this.#writeLengthPrefixed(this.#toBytes(type, value))
@@ -194,7 +194,7 @@ export class AvroWriter {
   #writeBlock(type: AvroType, items: readonly (readonly [string | number, Json])[]): void {
     if (items.length > 0) this.#writeLong(items.length)
     for (const [key, item] of items) {
-      if (typeof key === 'string') this.#writeLengthPrefixed(Buffer.from(wellFormed(key)))
+      if (typeof key === 'string') this.#writeLengthPrefixed(Buffer.from(checkWellFormed(key)))
       this.#writeNested(key, type, item)
     }
     this.#writeLong(0)

@@ -21,7 +21,7 @@ export function parseRecordJson(text: string): Json {
   return value
 }
 
-export function wellFormed(text: string): string {
+export function checkWellFormed(text: string): string {
   if (!text.isWellFormed()) throw new Error(`invalid string: ${JSON.stringify(text)} has an unpaired surrogate`)
   return text
 }

@@ -15,8 +15,8 @@ import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt'
 import { decimalOf, scaledInteger, twosComplement } from '../schema/decimal.ts'
 import { digitsOf, isArray, isObject, type Json, type JsonObject, parseJson } from '../schema/json-text.ts'
 import { parseTime } from '../schema/time-text.ts'
-import { floatingNumber, invalid, wellFormed, wholeNumber } from './json-input.ts'
-import { ANY, AS_STRING, keysOf, packedType } from './protobuf-output.ts'
+import { checkWellFormed, floatingNumber, invalid, wholeNumber } from './json-input.ts'
+import { ANY, keysOf, packedType, STRING_ENCODED_TYPES } from './protobuf-output.ts'
 import { namesOf } from './protobuf-registry.ts'
 
 const WRAPPER_TYPES = /^google\.protobuf\.(Double|Float|U?Int(32|64)|Bool|String|Bytes)Value$/
@@ -48,12 +48,12 @@ export class MessageReader {
     if (WRAPPER_TYPES.test(type.typeName)) return this.#readObject(type, { value })
     const fields = typeof value === 'string' || digitsOf(value) !== null ? logicalFields(type.typeName, value) : null
     if (fields !== null) return this.#readObject(type, fields)
-    if (!AS_STRING.test(type.typeName) || typeof value !== 'string') return invalid(type.name, value)
+    if (!STRING_ENCODED_TYPES.test(type.typeName) || typeof value !== 'string') return invalid(type.name, value)
     // Validate the format here, because @bufbuild/protobuf ignores any text after the first `s`.
     if (type.name === 'Duration' && !DURATION.test(value)) {
       throw new Error(`invalid Duration: ${JSON.stringify(value)}; write it as 90.5s, with at most 9 decimal places`)
     }
-    return reflect(type, fromJson(type, wellFormed(value)))
+    return reflect(type, fromJson(type, checkWellFormed(value)))
   }
 
   /**
@@ -73,7 +73,8 @@ export class MessageReader {
         `the schema does not define ${JSON.stringify(typeUrl)}; write this Any as {"typeUrl": …, "value": BASE64}`
       )
     }
-    const isWrapped = [AS_STRING, DYNAMIC_TYPES].some(names => names.test(type.typeName)) || type.typeName === ANY
+    const isWrapped =
+      [STRING_ENCODED_TYPES, DYNAMIC_TYPES].some(names => names.test(type.typeName)) || type.typeName === ANY
     const content = isWrapped && Object.keys(fields).join() === 'value' ? (fields['value'] ?? null) : fields
     return { typeUrl, value: Buffer.from(this.encode(type, content)).toString('base64') }
   }
@@ -128,7 +129,7 @@ export class MessageReader {
 
   #scalar(name: string, type: ScalarType, value: Json): unknown {
     const isText = typeof value === 'string'
-    if (type === ScalarType.STRING) return isText ? wellFormed(value) : invalid(name, value)
+    if (type === ScalarType.STRING) return isText ? checkWellFormed(value) : invalid(name, value)
     if (type === ScalarType.BOOL) return typeof value === 'boolean' ? value : invalid(name, value)
     if (type === ScalarType.BYTES)
       return isText && BASE64.test(value) ? Buffer.from(value, 'base64') : invalid(name, value)

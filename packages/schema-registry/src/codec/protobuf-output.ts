@@ -16,7 +16,7 @@ import { namesOf } from './protobuf-registry.ts'
 
 export const ANY = 'google.protobuf.Any'
 /** ProtoJSON writes these types as a string. */
-export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
+export const STRING_ENCODED_TYPES = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 
 export class MessagePrinter {
   readonly #registry: FileRegistry
@@ -48,7 +48,11 @@ export class MessagePrinter {
 
   #message(message: ReflectMessage): string {
     const { desc } = message
-    if (this.#options.hasLogicalTypes === true && AS_STRING.test(desc.typeName) && message.getUnknown() === undefined) {
+    if (
+      this.#options.hasLogicalTypes === true &&
+      STRING_ENCODED_TYPES.test(desc.typeName) &&
+      message.getUnknown() === undefined
+    ) {
       try {
         return toJsonString(desc, message.message)
       } catch {

@@ -3,7 +3,7 @@ import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
 import { referencesOf, schemaFields } from '../log/records.ts'
 import { SCHEMA_TYPES, type SchemaRequest } from '../registry/parsed-schemas.ts'
-import type { Registered } from '../registry/register.ts'
+import type { RegistrationResult } from '../registry/register.ts'
 import { type JsonObject, stringMember } from '../schema/json-text.ts'
 import type { SchemaVersion } from '../state.ts'
 import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
@@ -30,7 +30,7 @@ export function schemaRequest(body: JsonObject): SchemaRequest {
   }
 }
 
-function contentOf(schema: SchemaVersion | Registered): JsonObject {
+function contentOf(schema: SchemaVersion | RegistrationResult): JsonObject {
   return { guid: schema.guid, ...schemaFields(schema) }
 }
 
@@ -50,7 +50,7 @@ export function schemaEntity(version: SchemaVersion, withSubject: boolean): Json
   }
 }
 
-export function registeredEntity(schema: Registered): JsonObject {
+export function registeredEntity(schema: RegistrationResult): JsonObject {
   return { id: schema.id, version: schema.version, ...contentOf(schema) }
 }
 

@@ -3,7 +3,7 @@ import { errors, type RegistryError } from '../errors.ts'
 import { type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import { effectiveMode, readOnly } from './settings.ts'
+import { effectiveMode, readOnlyError } from './settings.ts'
 
 type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
 
@@ -43,7 +43,7 @@ const REMOVAL_CHECKS: readonly RemovalCheck[] = [
   {
     blocks: ['soft-version', 'soft-subject', 'hard-version', 'hard-subject'],
     isPresent: target => target.isReadOnly,
-    error: target => readOnly(target.subject)
+    error: target => readOnlyError(target.subject)
   },
   { blocks: ['soft-version'], isPresent: target => target.referrers.some(isLive), error: referencedError },
   { blocks: ['soft-subject'], isPresent: target => externalReferrers(target).some(isLive), error: referencedError },

@@ -10,7 +10,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { type Candidate, inheritContract, Lookup } from './lookup.ts'
 import { type ParsedSchemas, rejectingInvalid, type SchemaRequest } from './parsed-schemas.ts'
-import { effectiveConfig, effectiveMode, readOnly, rulesFor } from './settings.ts'
+import { effectiveConfig, effectiveMode, readOnlyError, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -18,7 +18,7 @@ export interface RegisterOptions {
   readonly isForced: boolean
 }
 
-export interface Registered extends SchemaRequest {
+export interface RegistrationResult extends SchemaRequest {
   readonly guid: string
   /** A new id was assigned. */
   readonly isNew: boolean
@@ -38,7 +38,7 @@ export class Registration {
   }
 
   /** Throws RegistryError. */
-  register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
+  register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<RegistrationResult> {
     const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
@@ -148,7 +148,7 @@ export class Registration {
   }
 }
 
-function resultForExisting(schemaVersion: SchemaVersion): Registered {
+function resultForExisting(schemaVersion: SchemaVersion): RegistrationResult {
   const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = schemaVersion
   return { id, version, guid, schemaType, references, metadata, ruleSet, schema, isNew: false, isChecked: false }
 }
@@ -187,7 +187,7 @@ interface Proposal {
 
 /** The checks that a new version must pass. The first error is returned to the client. */
 const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
-  ({ subject, mode }) => mode.startsWith('READONLY') && readOnly(subject),
+  ({ subject, mode }) => mode.startsWith('READONLY') && readOnlyError(subject),
   ({ subject, mode, isIdExplicit }) =>
     isIdExplicit && mode !== 'IMPORT' && errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`),
   ({ subject, mode, isIdExplicit }) =>

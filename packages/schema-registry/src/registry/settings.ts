@@ -146,10 +146,10 @@ export function deleteMode(state: RegistryState, subject: string | null, isRecur
 }
 
 function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
-  if (effectiveMode(state, subject).startsWith('READONLY')) throw readOnly(subject)
+  if (effectiveMode(state, subject).startsWith('READONLY')) throw readOnlyError(subject)
 }
 
-export function readOnly(subject: string | null): RegistryError {
+export function readOnlyError(subject: string | null): RegistryError {
   return errors.notPermitted(
     `${subject === null ? 'the registry' : `'${subject}'`} is read-only; change the mode with PUT /mode`
   )

@@ -112,7 +112,7 @@ export function sortKeys(value: Json): Json {
 }
 
 /** A text that is equal for equal values: `1.0` is 1, and key order is ignored. */
-export function comparable(value: Json): string {
+export function canonicalJson(value: Json): string {
   return JSON.stringify(sortKeys(value), (_key, item: Json) => (isRaw(item) ? Number(item.rawJSON) : item))
 }
 

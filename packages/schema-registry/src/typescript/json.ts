@@ -1,5 +1,5 @@
 // A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
-import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../schema/json/node.ts'
+import type { CombinedNode, ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../schema/json/node.ts'
 import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
@@ -28,7 +28,7 @@ export function jsonTypeScript(node: JsonNode, preferredName: string, declaratio
   }
 }
 
-function combinedType({ how, parts: lazyParts }: Combined, typeOfPart: (part: JsonNode) => string): string {
+function combinedType({ how, parts: lazyParts }: CombinedNode, typeOfPart: (part: JsonNode) => string): string {
   const parts = lazyParts.map(part => part())
   if (how !== 'allOf') return union(parts.map(typeOfPart))
   // Literal values are more precise than their type.
@@ -75,7 +75,7 @@ function arrayType(node: JsonArrayNode, preferredName: string, declarations: Dec
 }
 
 /** Null if additional properties are forbidden. */
-function restType(rest: Rest, preferredName: string, declarations: Declarations): string | null {
+function restType(rest: ContentModel, preferredName: string, declarations: Declarations): string | null {
   if (rest === 'closed') return null
   return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declarations)
 }

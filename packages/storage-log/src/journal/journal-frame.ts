@@ -14,7 +14,7 @@ const INVALIDATION = 0xffff_ffff
  * This base offset marks an entry that holds the topic id of the log that the following entries belong to. No segment
  * has this base offset, so releases that do not know it skip the entry.
  */
-export const IDENTITY = -1
+export const TOPIC_ID_ENTRY_OFFSET = -1
 
 /** Bytes of a segment file. */
 export interface JournalEntry {
@@ -64,7 +64,7 @@ export class FrameBuilder {
   }
 
   addIdentity(name: string, identity: Buffer): void {
-    const at = this.#addHead(name, { baseOffset: IDENTITY, position: 0, length: identity.length })
+    const at = this.#addHead(name, { baseOffset: TOPIC_ID_ENTRY_OFFSET, position: 0, length: identity.length })
     this.#end = at + identity.copy(this.#buffer, at)
   }
 

@@ -4,7 +4,7 @@ import { isResourceExhausted } from '../errors.ts'
 import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
 import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
-import { readIdentity } from './stale-entries.ts'
+import { readTopicIdBytes } from './stale-entries.ts'
 
 /** Size at which the journal switches to its other file. */
 const FILE_BYTES = 8 * 1024 * 1024
@@ -237,7 +237,7 @@ export class Journal {
 
   /** A log keeps its topic id while it is open. Throws DiskError. */
   #identityOf(log: JournaledLog): Buffer | null {
-    const identity = this.#identities.get(log) ?? readIdentity(this.#disk, `${this.#directory}/${log.name}`)
+    const identity = this.#identities.get(log) ?? readTopicIdBytes(this.#disk, `${this.#directory}/${log.name}`)
     if (identity !== null) this.#identities.set(log, identity)
     return identity
   }

@@ -2,7 +2,13 @@
 import { type Disk, DiskError, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
-import { type Generation, type GenerationEnd, IDENTITY, type JournalEntry, readGeneration } from './journal-frame.ts'
+import {
+  type Generation,
+  type GenerationEnd,
+  type JournalEntry,
+  readGeneration,
+  TOPIC_ID_ENTRY_OFFSET
+} from './journal-frame.ts'
 import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
 /** The names of the journal files in the log directory. */
@@ -72,7 +78,7 @@ export function readJournal(
         continue
       }
       names.add(name)
-      if (entry.baseOffset !== IDENTITY) {
+      if (entry.baseOffset !== TOPIC_ID_ENTRY_OFFSET) {
         if (!replaced.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
       } else if (isOtherTopic(disk, `${directory}/${name}`, bytes)) {
         parts.delete(name)

@@ -9,7 +9,7 @@ import type { JournalEntry } from './journal-frame.ts'
 const CORRUPT_CHARACTERS_MAX = 4
 
 /** Reads the topic id, which distinguishes partitions of the same name. Null if there is none. Throws DiskError. */
-export function readIdentity(disk: Disk, directory: string): Buffer | null {
+export function readTopicIdBytes(disk: Disk, directory: string): Buffer | null {
   const topicId = readTopicId(disk, directory)
   // The journal caches it, and a slice of Node's buffer pool would keep the whole pool alive.
   return topicId === null ? null : Buffer.alloc(topicId.length, topicId)
@@ -18,7 +18,7 @@ export function readIdentity(disk: Disk, directory: string): Buffer | null {
 /** Whether `directory` is known to belong to another topic than the entries with this identity. Throws DiskError. */
 export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): boolean {
   try {
-    const stored = readIdentity(disk, directory) ?? identity
+    const stored = readTopicIdBytes(disk, directory) ?? identity
     return stored.filter((byte, at) => byte !== identity[at]).length > CORRUPT_CHARACTERS_MAX
   } catch (error) {
     // An unreadable partition will go offline, but must not fail the replay of the others.

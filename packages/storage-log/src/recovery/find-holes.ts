@@ -12,7 +12,7 @@ export interface HoleSearch {
   readonly firstDirtyOffset: number
 }
 
-export interface FoundHoles {
+export interface HoleSearchResult {
   readonly holes: readonly Hole[]
   /** Segments that end in a compaction gap which `gaps` does not list yet. */
   readonly unrecorded: readonly SegmentExtent[]
@@ -23,7 +23,7 @@ export interface FoundHoles {
  * neither its index footer nor `gaps` records a compaction gap there. Usually costs one small read per inactive
  * segment. Throws DiskError.
  */
-export function findHoles(search: HoleSearch): FoundHoles {
+export function findHoles(search: HoleSearch): HoleSearchResult {
   const { segments, logStartOffset, gaps, firstDirtyOffset } = search
   const holes: Hole[] = []
   const unrecorded: SegmentExtent[] = []

@@ -10,7 +10,7 @@ import type { BorrowedFile } from './segment-file.ts'
 /** How far a read scans batch headers to find its end when no index is usable. */
 const UNINDEXED_SCAN_BYTES = 1024 * 1024
 
-export const FRESH_BUFFERS: ReadBufferPool = { take: bytes => Buffer.allocUnsafe(bytes), give() {} }
+export const UNPOOLED_BUFFERS: ReadBufferPool = { take: bytes => Buffer.allocUnsafe(bytes), give() {} }
 
 class PooledRead implements ReadResult {
   readonly late = null
@@ -165,7 +165,7 @@ function readDeferred(segment: Segment, position: number, host: ReadHost, option
   segment.cursors.remember(end.offset, end.position)
   const hasFirstChunk = bytesAtOnce >= CHUNK_BYTES || bytes <= bytesAtOnce
   const chunkBytes = Math.min(bytes, hasFirstChunk ? bytesAtOnce : HEADER_BYTES)
-  const pooled = fill(segment, position, hasFirstChunk ? host.pool : FRESH_BUFFERS, chunkBytes)
+  const pooled = fill(segment, position, hasFirstChunk ? host.pool : UNPOOLED_BUFFERS, chunkBytes)
   if (bytes <= bytesAtOnce) return new PooledRead(host.pool, pooled, bytes, end.offset)
   return new DeferredRead({
     file: segment.borrow(),

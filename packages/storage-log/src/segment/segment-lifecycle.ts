@@ -26,7 +26,7 @@ export function openSegment(
 }
 
 /** Lists the `.torn` files, in which recovery has saved truncated tails. Throws DiskError. */
-export function listTorn({ disk, directory }: SegmentContext): readonly string[] {
+export function listTornFiles({ disk, directory }: SegmentContext): readonly string[] {
   const names = disk.list(directory).map(({ name }) => name)
   return names.filter(name => name.endsWith('.torn'))
 }
@@ -35,7 +35,7 @@ export function listTorn({ disk, directory }: SegmentContext): readonly string[]
  * Deletes a segment's files, including its `.torn` files. The data file is deleted first, because recovery removes
  * orphaned indexes. The caller fsyncs the directory.
  */
-export function deleteSegment(context: SegmentContext, segment: Segment, torn = listTorn(context)): void {
+export function deleteSegment(context: SegmentContext, segment: Segment, torn = listTornFiles(context)): void {
   const { disk, directory } = context
   segment.release()
   for (const kind of SEGMENT_KINDS) {

@@ -1,13 +1,13 @@
 // Reduces a failing schedule to the faults that the failure needs.
 
-export interface Shrunk<T> {
+export interface ShrinkResult<T> {
   /** The last list that failed. Empty if the failure needs no fault. */
   readonly faults: readonly T[]
   /** False if the budget ran out before every single removal was tried. */
   readonly isMinimal: boolean
 }
 
-export interface Shrinking<T> {
+export interface ShrinkOptions<T> {
   /** Runs the test. Returns the faults that were injected if it failed, and null if it passed. */
   attempt(faults: readonly T[]): Promise<readonly T[] | null>
   hasBudget(): boolean
@@ -20,7 +20,10 @@ const PASSES_TO_KEEP = 3
  * Delta debugging: removes halves, then quarters, down to single faults. A removal is accepted only after a run has
  * failed, so a flaky failure can make the result longer, but never one that was not seen to fail.
  */
-export async function shrink<T>(failing: readonly T[], { attempt, hasBudget }: Shrinking<T>): Promise<Shrunk<T>> {
+export async function shrink<T>(
+  failing: readonly T[],
+  { attempt, hasBudget }: ShrinkOptions<T>
+): Promise<ShrinkResult<T>> {
   let faults = failing
   let size = Math.ceil(faults.length / 2)
   let passes = 0

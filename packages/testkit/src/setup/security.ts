@@ -15,7 +15,7 @@ import {
 import type { Credentials } from './client-settings.ts'
 import type { Settings } from './settings.ts'
 
-export interface Secured {
+export interface SecuritySetup {
   /** The settings of each broker. */
   readonly settings: readonly Settings[]
   readonly credentials: Credentials
@@ -27,7 +27,7 @@ export interface Secured {
 const GENERATED = /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
 
 /** Files that exist below `home` are kept, so the credentials stay valid for a kept `dataDir`. */
-export async function secure(brokers: readonly Settings[], home: string, starter: string): Promise<Secured> {
+export async function secure(brokers: readonly Settings[], home: string, starter: string): Promise<SecuritySetup> {
   const conflict = brokers.flatMap(Object.keys).find(name => GENERATED.test(name))
   if (conflict !== undefined) {
     throw new TypeError(`secure and the setting ${conflict} are mutually exclusive: secure generates that file`)

@@ -18,7 +18,7 @@ import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { levelOf } from './logger.ts'
 import type { SetupOptions } from './options.ts'
 import { reapOnExit } from './reaper.ts'
-import type { Secured } from './security.ts'
+import type { SecuritySetup } from './security.ts'
 import { type Settings, testDefaults, withFreePorts } from './settings.ts'
 
 /** One broker of a setup. */
@@ -47,7 +47,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly rig = new Rig()
   readonly nodes: Node[] = []
   readonly dataDir: string
-  secured: Secured | null = null
+  secured: SecuritySetup | null = null
   readonly #options: SetupOptions
   readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
   readonly #cleanups: (() => void)[] = []

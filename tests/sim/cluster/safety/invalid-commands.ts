@@ -3,7 +3,7 @@ import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { errorName } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
-import type { IsrChange, Running } from '../parts.ts'
+import type { IsrChange, RunningSubsystems } from '../parts.ts'
 import type { Context } from './context.ts'
 import type { PartitionHistory } from './history.ts'
 
@@ -11,7 +11,7 @@ const UNKNOWN = 99
 
 /** Called before the first topic is created, when no replica stands in the way. */
 export async function unregisterOnlyBroker({ cluster }: Context): Promise<void> {
-  const { errorCode } = await (cluster.machine(1).running as Running).cluster.unregister(1)
+  const { errorCode } = await (cluster.machine(1).running as RunningSubsystems).cluster.unregister(1)
   holds(errorName(errorCode) === 'INVALID_REQUEST', 'INVALID_COMMAND', () => 'the only broker is unregistered')
 }
 
@@ -26,7 +26,7 @@ export function resignLastMember({ cluster }: Context, { topic, image }: Partiti
 
 /** To a healthy cluster. */
 export async function sendInvalidCommands({ cluster, count }: Context, ledger: PartitionLedger): Promise<void> {
-  const commands = (cluster.machine(cluster.controllerId ?? -1).running as Running).cluster
+  const commands = (cluster.machine(cluster.controllerId ?? -1).running as RunningSubsystems).cluster
   const name = { topicId: ledger.topic.id, index: ledger.index }
   const { leader, leaderEpoch, partitionEpoch, replicas, isr } = cluster.partition(ledger) as PartitionImage
   const expect = (results: readonly string[], expected: string): void =>

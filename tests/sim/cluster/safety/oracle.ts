@@ -4,13 +4,13 @@ import { labelOf, type PartitionRef } from '../../../safety/session.ts'
 import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { Violation } from '../../kit/violation.ts'
 import type { Machine } from '../machine.ts'
-import type { Replica, Running } from '../parts.ts'
+import type { Replica, RunningSubsystems } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { PartitionHistory } from './history.ts'
 
 interface Watched {
   readonly id: number
-  readonly running: Running
+  readonly running: RunningSubsystems
   readonly history: PartitionHistory
 }
 
@@ -27,8 +27,8 @@ export class Oracle {
   readonly #histories = new Map<string, PartitionHistory>()
   readonly #watched = new Map<Replica, Watched>()
   /** The process that last opened a replica, by broker. */
-  readonly #processes = new Map<number, Running>()
-  readonly #openCounts = new Map<Running, number>()
+  readonly #processes = new Map<number, RunningSubsystems>()
+  readonly #openCounts = new Map<RunningSubsystems, number>()
   readonly #changed = new Set<PartitionHistory>()
   readonly #distrusted = new WeakSet<Replica>()
   #metadataIndex = -1
@@ -149,7 +149,7 @@ export class Oracle {
     return history
   }
 
-  #watch(replica: Replica, id: number, running: Running): void {
+  #watch(replica: Replica, id: number, running: RunningSubsystems): void {
     const history = this.find(replica.topicId, replica.index)
     // The topic was created and deleted within one event.
     if (history === undefined) return
@@ -163,7 +163,7 @@ export class Oracle {
     this.#observeReplica(replica, watched)
   }
 
-  #watchProcess(id: number, running: Running): void {
+  #watchProcess(id: number, running: RunningSubsystems): void {
     this.#processes.set(id, running)
     // Recovery may only now find what the fault has done.
     if (id === this.faultyId) this.suspect(id)

@@ -15,7 +15,7 @@ export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOp
   readonly groups: () => Pick<Groups, 'runtime'>
 }
 
-export interface Lag {
+export interface LagMonitor {
   readonly groups: GroupLag
   readonly backlogs: Pick<ClusterBacklogs, 'measure'>
   readonly local: LocalBacklogs
@@ -25,7 +25,7 @@ export interface Lag {
   stop(): void
 }
 
-export function createLag(options: LagOptions): Lag {
+export function createLag(options: LagOptions): LagMonitor {
   const { clock } = options
   const local = new LocalBacklogs(options)
   const backlogs = new ClusterBacklogs({ ...options, local })

@@ -1,5 +1,5 @@
 // Reads the configuration of a container that was set up for the Apache, Confluent or Bitnami image of Kafka.
-import { ALIASES, classifyEntries, type Diagnostics, type Settings, textIn } from '../entries.ts'
+import { ALIASES, classifyEntries, type Diagnostics, rawTextOf, type Settings } from '../entries.ts'
 import { listenerNamesIn } from '../listeners.ts'
 import type { Environment } from '../sources.ts'
 import { chooseDataDirectory } from './data-directory.ts'
@@ -38,9 +38,13 @@ const LOCAL_ADMIN = '127.0.0.1:8080'
 export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): ImageSettings {
   const { environment, readFile, preset, file, hasKafkaFile, overrides } = input
   const image = new ImageVariables(environment, readFile)
-  const overrideOf = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
+  const overrideOf = (name: string): string | undefined => rawTextOf(overrides, ALIASES.get(name)?.name ?? name)
   const lookup: Lookup = name =>
-    overrideOf(name) ?? image.settings.get(name)?.text ?? textIn([file], name) ?? image.defaults.get(name)?.text ?? ''
+    overrideOf(name) ??
+    image.settings.get(name)?.text ??
+    rawTextOf([file], name) ??
+    image.defaults.get(name)?.text ??
+    ''
   const listeners = image.names.filter(name => name.endsWith('_LISTENERS')).map(name => image.text(name))
   readSettings(image, listenerNamesIn([lookup('listeners'), ...listeners].join(',')))
   for (const variable of ['KAFKA_CLUSTER_ID', 'CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID']) {
@@ -51,7 +55,7 @@ export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): Ima
   deriveListeners(image, lookup, hasKafkaFile)
   checkTopology(image, lookup, hasKafkaFile)
   const scramUsers = readSecurity(image, lookup, input)
-  const directory = textIn([preset], 'log.dirs')
+  const directory = rawTextOf([preset], 'log.dirs')
   if (directory !== undefined) chooseDataDirectory(image, { preset: directory, hasKafkaFile, lookup, readFile })
   if (image.text('KAFKA_CREATE_TOPICS') !== '') {
     image.notes.push('KAFKA_CREATE_TOPICS creates no topics: list them in a file, and name it in STREAMBUS_APPLY')
@@ -92,7 +96,7 @@ function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaF
   }
   // The conventions of the Kafka images do not apply to a configuration that was written for StreamBus.
   if (image.settings.size === 0 && !hasKafkaFile) return []
-  if ((isSecured || lookup('authorizer.class.name') !== '') && textIn([preset], 'admin.listener') !== undefined) {
+  if ((isSecured || lookup('authorizer.class.name') !== '') && rawTextOf([preset], 'admin.listener') !== undefined) {
     // The Kafka image has no HTTP ports, so its user has not secured them.
     image.setDefault('admin.listener', LOCAL_ADMIN)
     image.setDefault('schema.registry.listener', 'none')

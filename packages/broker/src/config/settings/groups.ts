@@ -1,5 +1,5 @@
 // Definitions of the settings for consumer groups and their committed offsets.
-import { bound, dynamicSettings, int, listOf, long, oneOf } from '../setting.ts'
+import { boundSetting, dynamicSettings, int, listOf, long, oneOf } from '../setting.ts'
 
 const MINUTE_MS = 60_000
 
@@ -43,13 +43,19 @@ export const GROUP_SETTINGS = {
         'Minimum time between two assignment computations for a consumer protocol group; changes in between are ' +
         'batched. A group of more than 100 members waits at least one millisecond per member.'
     }),
-    'group.consumer.min.session.timeout.ms': bound('Lower', 'consumer.session.timeout.ms', { default: 45_000, min: 1 }),
-    'group.consumer.max.session.timeout.ms': bound('Upper', 'consumer.session.timeout.ms', { default: 60_000, min: 1 }),
-    'group.consumer.min.heartbeat.interval.ms': bound('Lower', 'consumer.heartbeat.interval.ms', {
+    'group.consumer.min.session.timeout.ms': boundSetting('Lower', 'consumer.session.timeout.ms', {
+      default: 45_000,
+      min: 1
+    }),
+    'group.consumer.max.session.timeout.ms': boundSetting('Upper', 'consumer.session.timeout.ms', {
+      default: 60_000,
+      min: 1
+    }),
+    'group.consumer.min.heartbeat.interval.ms': boundSetting('Lower', 'consumer.heartbeat.interval.ms', {
       default: 5_000,
       min: 1
     }),
-    'group.consumer.max.heartbeat.interval.ms': bound('Upper', 'consumer.heartbeat.interval.ms', {
+    'group.consumer.max.heartbeat.interval.ms': boundSetting('Upper', 'consumer.heartbeat.interval.ms', {
       default: 15_000,
       min: 1
     }),

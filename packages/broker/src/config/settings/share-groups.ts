@@ -1,5 +1,5 @@
 // Definitions of the broker settings for share groups and their dead-letter topics.
-import { boolean, bound, dynamicSettings, int, string } from '../setting.ts'
+import { boolean, boundSetting, dynamicSettings, int, string } from '../setting.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -10,27 +10,33 @@ export const SHARE_GROUP_SETTINGS = dynamicSettings({
     min: 1,
     doc: 'A member of a share group that sends no heartbeat for this long is removed from the group.'
   }),
-  'group.share.min.session.timeout.ms': bound('Lower', 'share.session.timeout.ms', { default: 45_000, min: 1 }),
-  'group.share.max.session.timeout.ms': bound('Upper', 'share.session.timeout.ms', { default: 60_000, min: 1 }),
+  'group.share.min.session.timeout.ms': boundSetting('Lower', 'share.session.timeout.ms', { default: 45_000, min: 1 }),
+  'group.share.max.session.timeout.ms': boundSetting('Upper', 'share.session.timeout.ms', { default: 60_000, min: 1 }),
   'group.share.heartbeat.interval.ms': int({
     default: 5_000,
     min: 1,
     doc: 'Heartbeat interval in a share group. Must be shorter than the session timeout.'
   }),
-  'group.share.min.heartbeat.interval.ms': bound('Lower', 'share.heartbeat.interval.ms', { default: 5_000, min: 1 }),
-  'group.share.max.heartbeat.interval.ms': bound('Upper', 'share.heartbeat.interval.ms', { default: 15_000, min: 1 }),
+  'group.share.min.heartbeat.interval.ms': boundSetting('Lower', 'share.heartbeat.interval.ms', {
+    default: 5_000,
+    min: 1
+  }),
+  'group.share.max.heartbeat.interval.ms': boundSetting('Upper', 'share.heartbeat.interval.ms', {
+    default: 15_000,
+    min: 1
+  }),
   'group.share.record.lock.duration.ms': int({
     default: 30_000,
     min: 1_000,
     max: HOUR_MS,
     doc: 'How long a member may hold a record without acknowledging it or renewing the lock. Then it is redelivered.'
   }),
-  'group.share.min.record.lock.duration.ms': bound('Lower', 'share.record.lock.duration.ms', {
+  'group.share.min.record.lock.duration.ms': boundSetting('Lower', 'share.record.lock.duration.ms', {
     default: 15_000,
     min: 1_000,
     max: 30_000
   }),
-  'group.share.max.record.lock.duration.ms': bound('Upper', 'share.record.lock.duration.ms', {
+  'group.share.max.record.lock.duration.ms': boundSetting('Upper', 'share.record.lock.duration.ms', {
     default: 60_000,
     min: 30_000,
     max: HOUR_MS
@@ -41,8 +47,12 @@ export const SHARE_GROUP_SETTINGS = dynamicSettings({
     max: 10,
     doc: "Maximum delivery attempts of a record. After the last, it goes to the group's dead-letter topic, or is skipped if there is none."
   }),
-  'group.share.min.delivery.count.limit': bound('Lower', 'share.delivery.count.limit', { default: 2, min: 2, max: 5 }),
-  'group.share.max.delivery.count.limit': bound('Upper', 'share.delivery.count.limit', {
+  'group.share.min.delivery.count.limit': boundSetting('Lower', 'share.delivery.count.limit', {
+    default: 2,
+    min: 2,
+    max: 5
+  }),
+  'group.share.max.delivery.count.limit': boundSetting('Upper', 'share.delivery.count.limit', {
     default: 10,
     min: 5,
     max: 25
@@ -53,12 +63,12 @@ export const SHARE_GROUP_SETTINGS = dynamicSettings({
     max: 10_000,
     doc: 'Maximum number of records of one partition that the members of a share group hold at once.'
   }),
-  'group.share.min.partition.max.record.locks': bound('Lower', 'share.partition.max.record.locks', {
+  'group.share.min.partition.max.record.locks': boundSetting('Lower', 'share.partition.max.record.locks', {
     default: 100,
     min: 100,
     max: 2_000
   }),
-  'group.share.max.partition.max.record.locks': bound('Upper', 'share.partition.max.record.locks', {
+  'group.share.max.partition.max.record.locks': boundSetting('Upper', 'share.partition.max.record.locks', {
     default: 4_000,
     min: 2_000,
     max: 10_000

@@ -3,7 +3,7 @@
 const VOTERS_MAX = 5
 
 /** The voter count is odd, because an even count enlarges the majority without tolerating more failures. */
-export function wantedVoterCount(memberCount: number): number {
+export function targetVoterCount(memberCount: number): number {
   const oddCount = memberCount % 2 === 0 ? memberCount - 1 : memberCount
   return Math.max(1, Math.min(oddCount, VOTERS_MAX))
 }
@@ -67,7 +67,7 @@ function votersInRack<M>({ voters, isRegistered, rackOf }: Members<M>, member: M
 function missingVoters<M>({ voters, learners, isRegistered, rackOf }: Members<M>): number {
   const registeredMembers = [...voters, ...learners].filter(isRegistered)
   const racks = [...Map.groupBy(registeredMembers, each => rackOf(each) ?? Symbol()).values()]
-  const target = wantedVoterCount(registeredMembers.length)
+  const target = targetVoterCount(registeredMembers.length)
   // Three voters in three racks survive the loss of a rack; five do only if no rack has more than two.
   const spreadCount = racks.reduce((sum, { length }) => sum + Math.min(length, 2), 0)
   return (racks.length >= 3 && spreadCount < target ? 3 : target) - voters.filter(isRegistered).length

@@ -20,7 +20,7 @@ export interface HangingTransaction {
 }
 
 /** Yields the open transactions in `partitions` that are missing from the coordinator's `transactions`. */
-export function* hangingIn(
+export function* findHangingTransactions(
   partitions: Iterable<Pick<Replica, 'topic' | 'index' | 'log'>>,
   transactions: Iterable<Transaction>
 ): Generator<HangingTransaction, void> {

@@ -14,9 +14,9 @@ import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import { CommitHold } from './commit-hold.ts'
 import {
+  findHangingTransactions,
   HangingSearch,
   type HangingTransaction,
-  hangingIn,
   type OpenTransactionPartitions,
   producerPartitionKey
 } from './hanging.ts'
@@ -169,7 +169,7 @@ export class Transactions {
 
   #unknownToLocalCoordinator(): readonly HangingTransaction[] {
     const leaders = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
-    return [...hangingIn(leaders, this.all())]
+    return [...findHangingTransactions(leaders, this.all())]
   }
 
   /** Expires state after a test has skipped time, and waits for the resulting markers. */

@@ -24,7 +24,7 @@ export interface ShareRequest<Request> {
   readonly session: ShareSession
 }
 
-export interface Acknowledged {
+export interface PartitionAckResult {
   readonly id: SharePartitionId
   /** Null if the acknowledgements were committed. */
   readonly error: ShareError | null
@@ -47,7 +47,7 @@ export function topicError({ partitions }: ShareServices, topicId: string, conte
 export async function acknowledgeAll(
   services: ShareServices,
   call: ShareRequest<ShareAcknowledgeRequest>
-): Promise<Acknowledged[]> {
+): Promise<PartitionAckResult[]> {
   const { request, session } = call
   const results = request.topics.flatMap(({ topicId, partitions }) =>
     partitions
@@ -77,7 +77,7 @@ async function acknowledgePartition(
   return queue.closedBy ?? (await queue.commit()) ?? rejection
 }
 
-export function codeOf(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
+export function shareErrorFields(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
   return { errorCode: Errors[error?.errorName ?? 'NONE'].code, errorMessage: error?.message ?? null }
 }
 
@@ -96,7 +96,7 @@ interface ShareResponse<Partition> {
 }
 
 export function errorResponse(error: ShareError): ShareResponse<never> {
-  return { ...codeOf(error), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
+  return { ...shareErrorFields(error), acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] }
 }
 
 /** Groups the partitions' responses by topic, and names the new leaders of those that have moved. */
@@ -111,5 +111,5 @@ export function shareResponse<Partition extends PartitionResponse>(
   )
   const nodeEndpoints = addCurrentLeaders?.(responses, context.session) ?? []
   const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
-  return delayLeaderHint({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
+  return delayLeaderHint({ ...shareErrorFields(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

@@ -23,7 +23,7 @@ export interface CoordinatorParts {
   readonly data: { readonly router: Router; readonly broker: (brokerId: number) => PeerCall }
 }
 
-export interface Routed<T> {
+export interface RoutedOutcome<T> {
   readonly outcome: Outcome<T>
   /** An attempt, possibly an earlier one, may have taken effect without a response. */
   readonly wasUncertain: boolean
@@ -37,7 +37,7 @@ async function sendToBroker<T>(
   { router, broker }: CoordinatorParts['data'],
   locate: () => Outcome<number>,
   send: (call: PeerCall) => Promise<T>
-): Promise<Routed<T>> {
+): Promise<RoutedOutcome<T>> {
   let wasUncertain = false
   const attempt = (brokerId: number): Promise<T> =>
     send(broker(brokerId)).catch((error: unknown) => {
@@ -125,7 +125,10 @@ export async function abortTransaction(broker: BrokerParts | null, target: Abort
     : ALREADY_ENDED_MESSAGE
 }
 
-function sendAbort({ data, coordinators, controller }: BrokerParts, target: AbortTarget): Promise<Routed<boolean>> {
+function sendAbort(
+  { data, coordinators, controller }: BrokerParts,
+  target: AbortTarget
+): Promise<RoutedOutcome<boolean>> {
   const { producerId, producerEpoch } = target
   if (target.kind === 'known') {
     const locate = coordinatorOf(coordinators.transactions.topic, target.id)

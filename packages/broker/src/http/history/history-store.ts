@@ -16,7 +16,7 @@ import {
   WEEK_MS
 } from '@streambus/console/history'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
-import { combined, downsample, HourBlock, hourOf, MINUTE_MS } from './hour-block.ts'
+import { combineValues, downsample, HourBlock, hourOf, MINUTE_MS } from './hour-block.ts'
 
 export interface KeyRange {
   readonly gte: string
@@ -90,7 +90,7 @@ export class HistoryStore {
     const { samples } = this.#currentMinute
     samples.push(sample)
     const row = CLUSTER_COLUMNS.map(name =>
-      combined(
+      combineValues(
         samples.map(each => each[name]),
         SERIES[name]
       )
@@ -140,7 +140,7 @@ export class HistoryStore {
       const peaks = entries.map(([key, value]) => {
         const block = new HourBlock(LAG_COLUMNS.length, value)
         const seconds = Array.from({ length: 60 }, (_, minute) => block.get(minute * MINUTE_MS, 0))
-        return { groupId: key.slice(prefix.length), peak: combined(seconds, 'max') || 0 }
+        return { groupId: key.slice(prefix.length), peak: combineValues(seconds, 'max') || 0 }
       })
       return peaks
         .sort((a, b) => b.peak - a.peak)

@@ -42,7 +42,7 @@ export class HourBlock {
 }
 
 /** The maximum or mean of the values, ignoring NaN. Returns NaN if no value remains. */
-export function combined(values: readonly number[], combine: Combine): number {
+export function combineValues(values: readonly number[], combine: Combine): number {
   const knownValues = values.filter(value => !Number.isNaN(value))
   if (knownValues.length === 0) return Number.NaN
   return combine === 'max'
@@ -66,7 +66,7 @@ export function downsample(
   for (let startMs = Math.ceil(fromMs / stepMs) * stepMs; startMs <= toMs; startMs += stepMs) {
     const step = Array.from({ length: minutes }, (_, minute) => startMs + minute * MINUTE_MS)
     const row = columns.map((combine, column) =>
-      combined(
+      combineValues(
         step.map(timeMs => blocks.get(hourOf(timeMs))?.get(timeMs, column) ?? Number.NaN),
         combine
       )

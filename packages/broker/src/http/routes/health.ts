@@ -3,8 +3,15 @@ import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { BrokerView, PartitionHealth } from '../../cluster-view/broker-view.ts'
 import { isReady } from '../../observability/metrics/broker.ts'
-import { rounded } from '../../observability/telemetry.ts'
-import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
+import { roundToThreeDecimals } from '../../observability/telemetry.ts'
+import {
+  type CheckGroup,
+  type CheckReport,
+  type CheckState,
+  type Health,
+  type HealthReport,
+  worseState
+} from '../health.ts'
 import { quorumProblem } from '../health-checks.ts'
 import { type AdminResponse, isFlagSet, json, type Route, timestamp } from '../route.ts'
 
@@ -42,7 +49,7 @@ function briefChecks({ checks }: HealthReport): Record<string, string> {
 
 /** `ok`, or the messages of the group's checks. Errors hide the milder messages. */
 function summarizeGroup(name: CheckGroup, problems: readonly CheckReport[]): string {
-  const worstState = problems.reduce<CheckState>((state, problem) => worse(state, problem.state), 'ok')
+  const worstState = problems.reduce<CheckState>((state, problem) => worseState(state, problem.state), 'ok')
   if (worstState === 'ok') return 'ok'
   const errors = problems.filter(({ state }) => state === 'error')
   const reportedChecks = errors.length > 0 ? errors : problems
@@ -55,7 +62,7 @@ function summarizeGroup(name: CheckGroup, problems: readonly CheckReport[]): str
 function verboseChecks({ checks }: HealthReport): Record<string, object> {
   return Object.fromEntries(
     checks.map(({ name, state, message, durationMs }) => {
-      const responseTime = rounded(durationMs)
+      const responseTime = roundToThreeDecimals(durationMs)
       return [name, { status: state, responseTime, ...(message === '' ? {} : { message }) }]
     })
   )
@@ -200,9 +207,9 @@ export function monitoringHealthRoute(health: Health): Route {
     summary: 'every health check as a service, with its latency: 200 or 503',
     async handle() {
       const { checks } = await health.run()
-      const worstState = checks.reduce<CheckState>((state, check) => worse(state, check.state), 'ok')
+      const worstState = checks.reduce<CheckState>((state, check) => worseState(state, check.state), 'ok')
       const services = checks.map(({ name, state, message, durationMs }) => {
-        const latency = rounded(durationMs)
+        const latency = roundToThreeDecimals(durationMs)
         return [name, { status: STATUSES[state], ...(message === '' ? {} : { message }), latency_ms: latency }]
       })
       return json(worstState === 'error' ? 503 : 200, {

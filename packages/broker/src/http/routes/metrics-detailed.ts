@@ -9,7 +9,7 @@ import {
   detailedSeries
 } from '../../observability/metrics/detailed-series.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
-import { metricsAreOff } from './metrics.ts'
+import { metricsDisabledResponse } from './metrics.ts'
 
 /** The series limit of one response: about 10 MB of text, and 30 MB of memory until it is sent. */
 const DETAILED_SERIES_MAX = 100_000
@@ -35,7 +35,7 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
     summary: 'metrics of all topics, partitions and groups: ?family=NAME&topic=NAME&group=NAME, each NAME or PREFIX*',
     hasNoHead: true,
     async handle({ query, accept, signal, access }) {
-      if (!isEnabled) return metricsAreOff()
+      if (!isEnabled) return metricsDisabledResponse()
       const selection = detailedQuery(query)
       if ('status' in selection) return selection
       if (inFlightCount >= IN_FLIGHT_MAX || signal.aborted) return busyResponse()

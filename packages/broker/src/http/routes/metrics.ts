@@ -5,7 +5,7 @@ import { acceptsGzip, GzipCache } from '../body.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
 
 /** The status 404 fails the scrape, so Prometheus reports `up == 0`. */
-export function metricsAreOff(): AdminResponse {
+export function metricsDisabledResponse(): AdminResponse {
   const message = 'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   return failure(404, 'metrics_off', message)
 }
@@ -20,7 +20,7 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
     clusterOperation: 'DESCRIBE',
     summary: 'Prometheus metrics, as text or OpenMetrics',
     async handle({ accept, acceptEncoding }) {
-      if (!metrics.isEnabled) return metricsAreOff()
+      if (!metrics.isEnabled) return metricsDisabledResponse()
       const { contentType, pieces } = await metrics.expose(accept)
       const plainResponse = { status: 200, contentType, text: '', pieces, headers: vary }
       if (!acceptsGzip(acceptEncoding)) return plainResponse
@@ -41,7 +41,7 @@ export function monitoringMetricsRoute(metrics: BrokerMetrics, view: BrokerView)
     access: 'token',
     clusterOperation: 'DESCRIBE',
     async handle() {
-      if (!metrics.isEnabled) return metricsAreOff()
+      if (!metrics.isEnabled) return metricsDisabledResponse()
       await metrics.refresh()
       const { cells } = metrics
       return json(200, {

@@ -6,7 +6,7 @@ import type { Services } from '../../rpc/other-brokers.ts'
 import type { RpcName } from '../../rpc/table.ts'
 import type { MountedApi } from '../mounted.ts'
 import { type HttpAccessOptions, httpSecurity, httpsOf } from '../security.ts'
-import { AdminServer, type BoundHttp } from '../server.ts'
+import { AdminServer, type BoundHttpAddress } from '../server.ts'
 import { BatchChecks } from './batch-checks.ts'
 import { bindSchemas, observeSchemas } from './metrics.ts'
 import { registryError, SchemaApi } from './schema-api.ts'
@@ -113,7 +113,7 @@ export class SchemaService {
   }
 
   /** Opens the registry's own listener. Rejects with the system's error if a configured port is in use. */
-  async start(): Promise<BoundHttp | null> {
+  async start(): Promise<BoundHttpAddress | null> {
     const { config } = this.#options
     const address = config.schemaRegistryListener
     if (address === null) return null

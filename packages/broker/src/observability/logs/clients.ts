@@ -4,7 +4,7 @@ import type { ConnectionLog } from '../../net/listener.ts'
 import type { TrackedRequest, TrailingBytes } from '../../net/pipeline/request-probe.ts'
 import type { Session } from '../../security/session.ts'
 import type { PhaseSpan } from '../request-phases.ts'
-import { rounded } from '../telemetry.ts'
+import { roundToThreeDecimals } from '../telemetry.ts'
 import type { RequestSubject } from '../traces/request-spans.ts'
 import { clientText, type Log, type LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
@@ -84,7 +84,7 @@ export class RequestLines {
 function fieldsOf({ apiName, track, subject, phases, activeMs, error, traceId }: CompletedRequest) {
   const { topic, partition, groupId } = subject
   const phaseDurations = Object.fromEntries(
-    phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, rounded(endMs - startMs)])
+    phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, roundToThreeDecimals(endMs - startMs)])
   )
   return {
     request_id: `${track.session.connectionId}-${track.correlationId}`,
@@ -96,7 +96,7 @@ function fieldsOf({ apiName, track, subject, phases, activeMs, error, traceId }:
     ...(partition < 0 ? {} : { partition }),
     ...(groupId === null ? {} : { group: clientText(groupId) }),
     ...(error === null ? {} : { error }),
-    duration_ms: rounded(activeMs),
+    duration_ms: roundToThreeDecimals(activeMs),
     request_bytes: track.requestBytes,
     response_bytes: track.responseBytes,
     ...phaseDurations,

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { NetworkPeersOptions } from '../../cluster/network-peers.ts'
-import { rounded } from '../telemetry.ts'
+import { roundToThreeDecimals } from '../telemetry.ts'
 import type { Log } from './log.ts'
 
 export class LifecycleLines {
@@ -32,7 +32,11 @@ export class LifecycleLines {
       pid: process.pid,
       node_version: process.version
     }
-    this.#log.info('broker started', { event: 'broker_started', took_ms: rounded(nowMs - this.#createdMs), ...fields })
+    this.#log.info('broker started', {
+      event: 'broker_started',
+      took_ms: roundToThreeDecimals(nowMs - this.#createdMs),
+      ...fields
+    })
   }
 
   notStarted(error: Error): void {
@@ -52,8 +56,8 @@ export class LifecycleLines {
     if (this.#startedMs === null) return
     const nowMs = this.#clock.monotonicMs()
     const times = {
-      took_ms: rounded(nowMs - this.#stoppingMs),
-      uptime_seconds: rounded((nowMs - this.#startedMs) / 1000)
+      took_ms: roundToThreeDecimals(nowMs - this.#stoppingMs),
+      uptime_seconds: roundToThreeDecimals((nowMs - this.#startedMs) / 1000)
     }
     this.#log.info('broker stopped', { event: 'broker_stopped', is_clean: isClean, ...times })
     this.#startedMs = null

@@ -36,7 +36,7 @@ export const STATUSES: readonly LagStatus[] = ['OK', 'WARN', 'STOP', 'STALL', 'R
 
 export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
   { key: 'consumerGroupMembers', of: ({ group, memberCount }) => [[[group.groupId], memberCount]] },
-  { key: 'consumerGroupLag', of: ({ group, lag }) => ifKnown([group.groupId], lag) },
+  { key: 'consumerGroupLag', of: ({ group, lag }) => sampleIfKnown([group.groupId], lag) },
   {
     key: 'consumerGroupLagUnknownPartitions',
     of: ({ group, unknownPartitions }) => [[[group.groupId], unknownPartitions]]
@@ -45,7 +45,7 @@ export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
     key: 'consumerGroupInfo',
     of: ({ group }) => [[[group.groupId, group.stateName, group.protocolName, group.type], 1]]
   },
-  { key: 'consumerGroupLagSeconds', of: ({ group, lagSeconds }) => ifKnown([group.groupId], lagSeconds) },
+  { key: 'consumerGroupLagSeconds', of: ({ group, lagSeconds }) => sampleIfKnown([group.groupId], lagSeconds) },
   {
     key: 'consumerGroupStatus',
     of: ({ group, status }) =>
@@ -54,25 +54,25 @@ export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
 ]
 
 export const GROUP_TOPIC_GAUGES: readonly LagGauge<GroupTopicLag>[] = [
-  { key: 'consumerGroupTopicLag', of: ({ group, topic, lag }) => ifKnown([group, topic], lag) },
+  { key: 'consumerGroupTopicLag', of: ({ group, topic, lag }) => sampleIfKnown([group, topic], lag) },
   {
     key: 'consumerGroupTopicLagSeconds',
-    of: ({ group, topic, lagSeconds }) => ifKnown([group, topic], lagSeconds)
+    of: ({ group, topic, lagSeconds }) => sampleIfKnown([group, topic], lagSeconds)
   },
   {
     key: 'consumerGroupRetentionHeadroom',
-    of: ({ group, topic, headroomSeconds }) => ifKnown([group, topic], headroomSeconds)
+    of: ({ group, topic, headroomSeconds }) => sampleIfKnown([group, topic], headroomSeconds)
   },
   {
     key: 'consumerGroupLostRecords',
-    of: ({ group, topic, newlyLostRecords }) => ifKnown([group, topic], newlyLostRecords)
+    of: ({ group, topic, newlyLostRecords }) => sampleIfKnown([group, topic], newlyLostRecords)
   }
 ]
 
 export const GROUP_PARTITION_GAUGES: readonly LagGauge<PartitionLagView>[] = [
   {
     key: 'consumerGroupPartitionLag',
-    of: ({ group, topic, partition, lag }) => ifKnown([group, topic, String(partition)], lag)
+    of: ({ group, topic, partition, lag }) => sampleIfKnown([group, topic, String(partition)], lag)
   },
   {
     key: 'consumerGroupCommittedOffset',
@@ -85,7 +85,7 @@ export function topicLagsOf({ group, partitions }: GroupLagView): readonly Group
   return [...byTopic].map(([topic, lags]) => ({ group: group.groupId, topic, ...sumOf(lags) }))
 }
 
-export function ifKnown(labels: readonly string[], value: number | null): readonly Sample[] {
+export function sampleIfKnown(labels: readonly string[], value: number | null): readonly Sample[] {
   return value === null ? [] : [[labels, value]]
 }
 

@@ -10,7 +10,7 @@ import {
 } from '@streambus/base'
 import type { BrokerMetrics, Gauge, Histogram } from '@streambus/metrics'
 import { seriesByLabel, type Telemetry } from '../telemetry.ts'
-import { SLOW_STORAGE_MS, slowStorage } from './storage.ts'
+import { SLOW_STORAGE_MS, slowStorageLogger } from './storage.ts'
 
 const TIMED_OPERATIONS = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
 type TimedOperation = (typeof TIMED_OPERATIONS)[number]
@@ -93,7 +93,7 @@ export class MeasuredDisk implements Disk {
 /** Wraps `disk` so that it is measured and slow operations are logged, unless metrics are disabled. */
 export function measuredDisk(disk: Disk, { metrics, clock, log, repeated }: Telemetry): Disk {
   if (!metrics.isEnabled) return disk
-  const logSlow = slowStorage(log.named('disk'), repeated)
+  const logSlow = slowStorageLogger(log.named('disk'), repeated)
   return new MeasuredDisk(disk, metrics, {
     clock,
     onTimed: (op, ms, path) => void (ms > SLOW_STORAGE_MS && logSlow(op, ms, path))

@@ -25,7 +25,7 @@ import type {
 } from '../../share/share-probe.ts'
 import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
-import { ifKnown, type LagGauge } from './lag.ts'
+import { type LagGauge, sampleIfKnown } from './lag.ts'
 
 const JOB_STATES = Object.entries({
   ready: 'ready',
@@ -45,9 +45,9 @@ export interface QueueTopic extends Pick<QueueView, 'groupId' | 'partitions'> {
 export const QUEUE_GAUGES: readonly LagGauge<QueueWithTotals>[] = [
   { key: 'queueWorkers', of: ({ groupId, workerCount }) => [[[groupId], workerCount]] },
   { key: 'queueUnknownPartitions', of: ({ groupId, unknownPartitions }) => [[[groupId], unknownPartitions]] },
-  { key: 'queueBacklog', of: ({ groupId, backlog }) => ifKnown([groupId], backlog) },
-  { key: 'queueRunnable', of: ({ groupId, runnable }) => ifKnown([groupId], runnable) },
-  { key: 'queueOldestAge', of: ({ groupId, oldestAgeSeconds }) => ifKnown([groupId], oldestAgeSeconds) },
+  { key: 'queueBacklog', of: ({ groupId, backlog }) => sampleIfKnown([groupId], backlog) },
+  { key: 'queueRunnable', of: ({ groupId, runnable }) => sampleIfKnown([groupId], runnable) },
+  { key: 'queueOldestAge', of: ({ groupId, oldestAgeSeconds }) => sampleIfKnown([groupId], oldestAgeSeconds) },
   {
     key: 'queueJobs',
     of: ({ groupId, jobs }) => (jobs === null ? [] : JOB_STATES.map(([key, state]) => [[groupId, state], jobs[key]]))
@@ -57,7 +57,7 @@ export const QUEUE_GAUGES: readonly LagGauge<QueueWithTotals>[] = [
 export const QUEUE_TOPIC_GAUGES: readonly LagGauge<QueueTopic>[] = [
   {
     key: 'queueRetentionHeadroom',
-    of: ({ groupId, topic, partitions }) => ifKnown([groupId, topic], queueSum(partitions).headroomSeconds)
+    of: ({ groupId, topic, partitions }) => sampleIfKnown([groupId, topic], queueSum(partitions).headroomSeconds)
   }
 ]
 

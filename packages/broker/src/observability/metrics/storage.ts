@@ -14,7 +14,7 @@ import { type Logging, seriesByLabel } from '../telemetry.ts'
 export const SLOW_STORAGE_MS = 1_000
 
 /** Returns a function that logs a slow disk operation. */
-export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms: number, path?: string) => void {
+export function slowStorageLogger(log: Log, repeated: RepeatedLines): (op: string, ms: number, path?: string) => void {
   return (op, ms, path) => {
     const fields = { event: 'slow_storage', op, duration_ms: Math.round(ms), ...(path === undefined ? {} : { path }) }
     repeated.write('slow-storage', { log, level: 'warn', message: 'slow disk operation', fields })
@@ -23,7 +23,7 @@ export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms:
 
 /** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
 export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
-  const logSlow = slowStorage(log, repeated)
+  const logSlow = slowStorageLogger(log, repeated)
   const flushes = seriesByLabel(['append', 'limit'], trigger => cells.logFlushes.child(trigger))
   const rebuilds = seriesByLabel(['missing', 'wrong'], reason => cells.indexRebuilds.child(reason))
   return {

@@ -3,10 +3,10 @@
 import type { Unread } from '@streambus/storage-log'
 import type { EndOffsetHistory } from './offset-history.ts'
 /** The result of a search for the oldest unread record. Passing it to the next search avoids rereading the log. */
-export type FoundUnread = Pick<Unread, 'fromOffset' | 'record' | 'nextOffset' | 'untilOffset'>
+export type UnreadSearchResult = Pick<Unread, 'fromOffset' | 'record' | 'nextOffset' | 'untilOffset'>
 
 /** A partition whose log can be searched. `Found` is the type of its search results. */
-export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
+export interface ReadPartition<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly highWatermark: number
   /**
    * Finds the first record in [fromOffset, high watermark) that a consumer would receive. Returns `earlier` if that
@@ -18,7 +18,7 @@ export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
 /** Bounds on a record's append time that do not depend on its timestamp. */
 export type AppendTimes = Pick<EndOffsetHistory, 'appendedAfterMs' | 'appendedBeforeMs'>
 
-export interface UnreadQuery<Found extends FoundUnread = FoundUnread> {
+export interface UnreadQuery<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly group: string
   readonly partition: ReadPartition<Found>
   readonly committedOffset: number
@@ -45,7 +45,7 @@ export interface UnreadAgesOptions {
  *
  * The record is cached until the committed offset passes it or it is deleted.
  */
-export class UnreadAges<Found extends FoundUnread = FoundUnread> {
+export class UnreadAges<Found extends UnreadSearchResult = UnreadSearchResult> {
   readonly #options: UnreadAgesOptions
   readonly #groups = new Map<string, Map<ReadPartition<Found>, CacheEntry<Found>>>()
   #entryCount = 0

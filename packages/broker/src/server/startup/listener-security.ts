@@ -7,9 +7,9 @@ import { CertificateReloader, type CertificateReloaderOptions } from '../../net/
 import type { Authenticate } from '../../net/listener-sasl.ts'
 import { bindAuthentication, bindScramUsers, bindTls, jwksFailureLines } from '../../observability/metrics/security.ts'
 import type { BrokerContext } from '../wiring/context.ts'
-import type { Running } from '../wiring/running.ts'
+import type { RunningSubsystems } from '../wiring/running.ts'
 
-type ListenerSecurityOptions = BrokerContext & Pick<Running, 'controller'>
+type ListenerSecurityOptions = BrokerContext & Pick<RunningSubsystems, 'controller'>
 
 export class ListenerSecurity {
   readonly #options: ListenerSecurityOptions & Pick<CertificateReloaderOptions, 'image'>

@@ -86,7 +86,7 @@ export interface AdvertisedListener {
   readonly hasAdvertisedHost: boolean
 }
 
-export interface ReachOptions {
+export interface ReachabilityOptions {
   readonly clock: Clock
   readonly log: Log
   /** Nothing is logged once the broker is shutting down. */
@@ -98,7 +98,7 @@ export interface ReachOptions {
 /** Warns about unreachable advertised addresses, with which clients would bootstrap and then fail. */
 export async function warnOfUnreachable(
   listeners: readonly AdvertisedListener[],
-  { clock, log, isRunning, isContainer }: ReachOptions
+  { clock, log, isRunning, isContainer }: ReachabilityOptions
 ): Promise<void> {
   for (const { name, listener, hasAdvertisedHost } of listeners) {
     if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue

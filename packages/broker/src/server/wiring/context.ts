@@ -27,7 +27,7 @@ import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { ClaimedDirectories } from '../startup/open-directories.ts'
-import type { Running } from './running.ts'
+import type { RunningSubsystems } from './running.ts'
 
 /** Idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
@@ -71,7 +71,7 @@ export interface BrokerState {
   /** The effective settings, dynamic ones included. */
   readonly settings: () => ConfigValues
   /** Null during startup and shutdown. */
-  readonly running: () => Running | null
+  readonly running: () => RunningSubsystems | null
   /** The advertised `host:port` of the first listener. */
   readonly kafkaAddress: () => string
 }
@@ -112,7 +112,7 @@ export interface StorageContext extends BrokerContext {
 }
 
 /** The context, plus the named subsystems, which must have been created earlier. */
-export type ContextWith<Subsystem extends keyof Running> = StorageContext & Pick<Running, Subsystem>
+export type ContextWith<Subsystem extends keyof RunningSubsystems> = StorageContext & Pick<RunningSubsystems, Subsystem>
 
 export function createContext(options: BrokerOptions, state: BrokerState): BaseContext {
   const { config, clock } = options

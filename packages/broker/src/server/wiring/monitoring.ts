@@ -7,7 +7,7 @@ import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { GatheringView } from '../../cluster-view/gathering-view.ts'
 import { LocalView } from '../../cluster-view/local-view.ts'
 import { viewServices } from '../../cluster-view/view-services.ts'
-import { accessGaps } from '../../config/authorizer.ts'
+import { accessControlWarnings } from '../../config/authorizer.ts'
 import { DiskProbe } from '../../http/disk-probe.ts'
 import { createHealth } from '../../http/health-checks.ts'
 import { HistoryArchive } from '../../http/history/history-archive.ts'
@@ -20,12 +20,12 @@ import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
 import { SHARE_GROUP_VERSION } from '../../rpc/table.ts'
 import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
 import type { BrokerListener } from './network.ts'
-import type { Running } from './running.ts'
+import type { RunningSubsystems } from './running.ts'
 
 /** Completes the context. Unlike `running`, `parts` also returns the subsystems during startup and shutdown. */
 export function withMonitoring(
   context: BaseContext,
-  parts: () => Running | null,
+  parts: () => RunningSubsystems | null,
   listeners: () => readonly BrokerListener[]
 ): BrokerContext {
   const { config, disk, clock, metrics, settings } = context
@@ -44,7 +44,7 @@ export function withMonitoring(
     uncleanablePartitions: () => parts()?.maintenance.cleaner.uncleanableCount ?? 0,
     accessGaps() {
       const image = parts()?.controller.image
-      return image === undefined ? [] : accessGaps(config, image)
+      return image === undefined ? [] : accessControlWarnings(config, image)
     },
     versionWarning() {
       const image = parts()?.controller.image
@@ -97,7 +97,7 @@ export function createClusterView(options: ClusterViewOptions): Pick<BrokerConte
 }
 
 /** Creates the console's history archive, or null if none is stored. `options.disk` must not be a MeasuredDisk. */
-export function createHistoryArchive(options: BrokerOptions, running: Running): HistoryArchive | null {
+export function createHistoryArchive(options: BrokerOptions, running: RunningSubsystems): HistoryArchive | null {
   const { config, disk, clock, log } = options
   const { historyBackend: backend = disk === nodeDisk ? levelBackend(disk, clock) : null } = options
   const bytesMax = config.values['console.history.max.bytes']

@@ -1,6 +1,6 @@
 // Creates the Kafka listeners, the request handlers, and the pipeline that authorizes, throttles and measures requests.
 import type { Connections } from '../../cluster/peers.ts'
-import { accessGaps, authorizerOf } from '../../config/authorizer.ts'
+import { accessControlWarnings, authorizerOf } from '../../config/authorizer.ts'
 import { parseAddress } from '../../config/listeners.ts'
 import type { AnyHandler } from '../../handlers/handler.ts'
 import { createRegistry } from '../../handlers/index.ts'
@@ -29,7 +29,7 @@ import type { Session } from '../../security/session.ts'
 import type { ListenerSecurity } from '../startup/listener-security.ts'
 import { warnOfOpenListener } from '../startup/open-ports.ts'
 import type { BrokerContext, TestHooks } from './context.ts'
-import type { Running } from './running.ts'
+import type { RunningSubsystems } from './running.ts'
 
 interface ListenersOptions extends BrokerContext {
   readonly execute: ExecuteRequest
@@ -125,7 +125,7 @@ export interface RequestPipeline {
 
 export async function createRequestPipeline(
   context: BrokerContext,
-  running: Running,
+  running: RunningSubsystems,
   schemas: SchemaService
 ): Promise<RequestPipeline> {
   const { log, metrics, instruments } = context
@@ -162,7 +162,7 @@ interface HandlerOptions extends BrokerContext {
   readonly hasAuthorizer: boolean
 }
 
-function createHandlers(context: HandlerOptions, running: Running): HandlerRegistry {
+function createHandlers(context: HandlerOptions, running: RunningSubsystems): HandlerRegistry {
   const { nodeId, clock, log, repeated, settings, view } = context
   const { controller, cluster, configs, partitions, parked, directories, peers } = running
   const { groups, transactions } = running.coordinators
@@ -212,7 +212,7 @@ function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined)
 function createAccess(context: BrokerContext, image: MetadataImage): ((session: Session) => Access) | null {
   const { config } = context
   const log = context.log.named('security')
-  for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
+  for (const gap of accessControlWarnings(config, image)) log.warn(gap, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
   if (authorizer === null) return null
   const accessOf = sessionAccessFactory(authorizer, accessProbe({ ...context, log, image }))

@@ -2,7 +2,7 @@
 import type { LogDirectory } from '@streambus/storage-log'
 import type { Peers, RoutedCommands } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
-import type { Lag } from '../../cluster-view/lag/lag-monitor.ts'
+import type { LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
 import type { GroupQueues } from '../../cluster-view/queues/group-queues.ts'
 import type { RemoteSource } from '../../cluster-view/remote-view.ts'
 import type { TopicSettings } from '../../config/topic.ts'
@@ -27,7 +27,7 @@ import type { RemoteReader } from '../../tiered/remote-reader.ts'
 import type { Stores } from '../../tiered/stores.ts'
 import type { Uploader } from '../../tiered/uploader.ts'
 
-export interface Running extends MetadataParts {
+export interface RunningSubsystems extends MetadataParts {
   readonly directories: readonly LogDirectory[]
   readonly configs: ConfigCatalogue
   readonly logChecks: LogChecks
@@ -42,7 +42,7 @@ export interface Running extends MetadataParts {
   readonly coordinators: Coordinators
   readonly shares: SharePartitions
   readonly queues: GroupQueues
-  readonly lag: Lag
+  readonly lag: LagMonitor
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
   readonly replicaSizes: ReplicaSizeReader

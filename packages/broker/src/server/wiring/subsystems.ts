@@ -1,5 +1,5 @@
 // Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
-import { createLag, type Lag } from '../../cluster-view/lag/lag-monitor.ts'
+import { createLag, type LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
 import { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
@@ -19,7 +19,7 @@ import { servicesOf } from '../../rpc/other-brokers.ts'
 import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
 import { createCoordinators, createDataAccess, createQueues } from './coordinators.ts'
-import type { MetadataParts, Running } from './running.ts'
+import type { MetadataParts, RunningSubsystems } from './running.ts'
 import {
   createDiskWatch,
   createLogChecks,
@@ -29,7 +29,7 @@ import {
   createReplicaMover
 } from './storage.ts'
 
-export async function createSubsystems(context: StorageContext): Promise<Running> {
+export async function createSubsystems(context: StorageContext): Promise<RunningSubsystems> {
   const { config, disk, log, metrics, instruments, claimed, directories } = context
   const logProbe = createLogProbe(context)
   const peers = await createPeers({ ...context, ...claimed })
@@ -66,8 +66,8 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const remote = remoteModule?.createRemoteStorage(remoteParts) ?? null
   const maintenance: LogMaintenance = createLogMaintenance({ ...context, partitions, diskWatch, peers, remote })
   const localParts = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers }
-  const groups = (): Running['coordinators']['groups'] => coordinators.groups
-  const lag: Lag = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })
+  const groups = (): RunningSubsystems['coordinators']['groups'] => coordinators.groups
+  const lag: LagMonitor = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })
   const timelines = new GroupTimelines()
   const coordinators = createCoordinators({ ...context, ...localParts, listener: lag.groups, timelines })
   peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))

@@ -6,7 +6,7 @@ import { listCuts } from '@streambus/tiered-storage'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import type { OwnStore } from '../stores.ts'
+import type { VerifiedStore } from '../stores.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
 import { Collector } from './collector.ts'
 import type { CallBroker, ControllerTerm } from './controller-term.ts'
@@ -121,7 +121,7 @@ export class ContinuousBackup {
     return term.isCurrent()
   }
 
-  #termOf({ store, storeId }: OwnStore): ControllerTerm {
+  #termOf({ store, storeId }: VerifiedStore): ControllerTerm {
     const { quorum, controller, isActiveController, peers } = this.#options
     const { image } = controller
     const number = quorum.status.term

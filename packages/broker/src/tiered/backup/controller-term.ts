@@ -6,7 +6,7 @@ import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { RemoteProbe } from '../remote-probe.ts'
-import type { OwnStore } from '../stores.ts'
+import type { VerifiedStore } from '../stores.ts'
 import type { BackupRpcs } from './backup-source.ts'
 
 export type CallBroker = <Name extends keyof BackupRpcs>(
@@ -15,7 +15,7 @@ export type CallBroker = <Name extends keyof BackupRpcs>(
   ...args: Parameters<BackupRpcs[Name]>
 ) => Promise<Awaited<ReturnType<BackupRpcs[Name]>>>
 
-export interface ControllerTerm extends OwnStore {
+export interface ControllerTerm extends VerifiedStore {
   /** Raft's term. */
   readonly number: number
   readonly image: MetadataImage

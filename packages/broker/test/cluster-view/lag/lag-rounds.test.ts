@@ -5,7 +5,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { GroupLag } from '../../../src/cluster-view/lag/group-lag.ts'
-import { createLag, type Lag } from '../../../src/cluster-view/lag/lag-monitor.ts'
+import { createLag, type LagMonitor } from '../../../src/cluster-view/lag/lag-monitor.ts'
 import type { GroupLagView } from '../../../src/cluster-view/lag/lag-view.ts'
 import { bindLag } from '../../../src/observability/metrics/lag.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
@@ -18,7 +18,7 @@ const PARTITIONS = 3
 
 let plane: DataPlane
 let busy: BusyClock
-let subsystem: Lag
+let subsystem: LagMonitor
 let lag: GroupLag
 
 beforeEach(async () => {
@@ -37,7 +37,7 @@ afterEach(() => {
   expect(plane.bugs).toEqual([])
 })
 
-function lagBy(clock: Clock): Lag {
+function lagBy(clock: Clock): LagMonitor {
   const { groups, partitions, controller } = plane
   const on = { nodeId: 1, image: controller.image, others: NO_OTHER_BROKERS, groups: () => groups, partitions }
   return createLag({ ...on, clock, retentionNowMs: () => plane.clock.wallMs() })

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nextVoter, voterToDemote, wantedVoterCount } from '../../../src/controller/quorum/quorum-size.ts'
+import { nextVoter, targetVoterCount, voterToDemote } from '../../../src/controller/quorum/quorum-size.ts'
 
 test('the first brokers vote, always an odd number of them', () => {
-  expect([1, 2, 3, 4, 5, 6, 9].map(wantedVoterCount)).toEqual([1, 1, 3, 3, 5, 5, 5])
+  expect([1, 2, 3, 4, 5, 6, 9].map(targetVoterCount)).toEqual([1, 1, 3, 3, 5, 5, 5])
 })
 
 interface QuorumShape {
@@ -108,7 +108,7 @@ test('in whatever order brokers join, voters settle, and with three racks the qu
       const isSpreadable = new Set(racks.map((name, id) => name ?? id)).size >= 3
       const mostInOneRack = Math.max(...Array.from('abcd', name => voters.filter(id => rackOf(id) === name).length))
       if (isSpreadable) expect(mostInOneRack * 2).toBeLessThan(voters.length)
-      else expect(voters).toHaveLength(wantedVoterCount(racks.length))
+      else expect(voters).toHaveLength(targetVoterCount(racks.length))
     }),
     { numRuns: 500 }
   )

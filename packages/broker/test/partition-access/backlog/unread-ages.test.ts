@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { lagOf } from '../../../src/partition-access/backlog/backlog.ts'
 import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
-import { ageMsOf, type FoundUnread, UnreadAges } from '../../../src/partition-access/backlog/unread-ages.ts'
+import { ageMsOf, UnreadAges, type UnreadSearchResult } from '../../../src/partition-access/backlog/unread-ages.ts'
 import { LOG_CONFIGS, LOG_STEPS, LogRun, type LogStep } from './log-run.ts'
 
 const GROUPS = ['billing', 'search', 'audit']
@@ -190,7 +190,7 @@ test('a record from the future is as old as its append, from the moment in which
 
 test('the age is unknown during an unfinished search and after a failed read', () => {
   const ages = new UnreadAges({ entriesMax: 2 })
-  const ask = (found: FoundUnread | null) => {
+  const ask = (found: UnreadSearchResult | null) => {
     const partition = { highWatermark: 10, findUnread: () => found }
     return ages.secondsOf({ group: 'g', partition, committedOffset: 0, nowMs: 0, times: UNKNOWN })
   }

@@ -1,12 +1,13 @@
 import { RuleSet } from '@streambus/admin/acl'
 import { expect, test } from 'vitest'
-import { accessGaps } from '../../../src/config/authorizer.ts'
+import { accessControlWarnings } from '../../../src/config/authorizer.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { ScramTable } from '../../../src/security/sasl/scram-table.ts'
 
 const acls = new RuleSet()
 const scramUsers = new ScramTable()
-const gapsWith = async (flags: Record<string, string>) => accessGaps(await loadConfig({ flags }), { acls, scramUsers })
+const gapsWith = async (flags: Record<string, string>) =>
+  accessControlWarnings(await loadConfig({ flags }), { acls, scramUsers })
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 
 test('a broker warns if the cluster has ACLs or users that it does not enforce', async () => {

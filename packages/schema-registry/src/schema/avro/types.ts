@@ -90,13 +90,13 @@ export interface DecimalType {
   readonly scale: number
 }
 
-export type Logical = TimeUnit | DecimalType | { readonly kind: 'uuid' | 'other' }
+export type LogicalType = TimeUnit | DecimalType | { readonly kind: 'uuid' | 'other' }
 
 const FRACTION_DIGITS: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 9 }
 const PRECISION_MAX = 1_000
 
 /** A logical type that does not match its underlying type is ignored, as the specification requires. */
-export function logicalTypeOf(type: AvroType): Logical | null {
+export function logicalTypeOf(type: AvroType): LogicalType | null {
   const properties = new Map(type.kind === 'union' ? [] : type.properties)
   const name = properties.get('logicalType')
   if (typeof name !== 'string') return null

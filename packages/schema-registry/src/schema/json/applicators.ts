@@ -1,6 +1,6 @@
 // The JSON Schema keywords that apply subschemas to a value or to its parts.
 import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
-import { keyOf, requires } from './assertions.ts'
+import { keyOf, requiredPropertiesCheck } from './assertions.ts'
 import {
   type Check,
   type EvaluatedKeys,
@@ -190,7 +190,9 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
 
 function dependencies(argument: Json, { sub }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
-  const checks = new Map(entries.map(([name, json]) => [name, isArray(json) ? requires(json) : sub(json)]))
+  const checks = new Map(
+    entries.map(([name, json]) => [name, isArray(json) ? requiredPropertiesCheck(json) : sub(json)])
+  )
   return (value, run, evaluatedKeys) => {
     const names = Object.keys(objectOf(value))
     run.spend(names.length / 8)

@@ -57,10 +57,10 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
     if (argument !== true || !isArray(value)) return null
     return new Set(value.map(item => keyOf(item, run))).size === value.length ? null : fail('must have unique items')
   },
-  required: argument => (isArray(argument) ? requires(argument) : null)
+  required: argument => (isArray(argument) ? requiredPropertiesCheck(argument) : null)
 }
 
-export function requires(names: readonly Json[]): Check {
+export function requiredPropertiesCheck(names: readonly Json[]): Check {
   return (value, run) => {
     if (!isObject(value)) return null
     for (const name of names) {

@@ -1,7 +1,7 @@
 // Converts a JSON Schema of any draft to the nodes that are compared.
-import { comparable, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
+import { canonicalJson, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
-import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
+import type { ContentModel, JsonArrayNode, JsonNode, JsonObjectNode, LazyNode } from './node.ts'
 import { type References, referenceOf, type ScopedSchema } from './references.ts'
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format']
@@ -73,10 +73,10 @@ export class Loader {
     return parts.length === 1 ? firstPart() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
   }
 
-  #parts(schema: JsonObject, scopedSchema: ScopedSchema): Lazy[] {
-    const parts: Lazy[] = []
+  #parts(schema: JsonObject, scopedSchema: ScopedSchema): LazyNode[] {
+    const parts: LazyNode[] = []
     const add = (node: JsonNode): void => void parts.push(() => node)
-    const child = (json: Json): Lazy => this.#child(json, scopedSchema)
+    const child = (json: Json): LazyNode => this.#child(json, scopedSchema)
     const enumValues = member(schema, 'enum')
     if (isArray(enumValues)) add({ kind: 'values', isConst: false, values: enumValues })
     for (const how of COMBINATORS) {
@@ -169,13 +169,13 @@ export class Loader {
     }
   }
 
-  #contentModel(json: Json | undefined, scopedSchema: ScopedSchema): Rest | null {
+  #contentModel(json: Json | undefined, scopedSchema: ScopedSchema): ContentModel | null {
     if (json === undefined) return null
     if (json === true) return 'open'
     return json === false ? 'closed' : this.#child(json, scopedSchema)
   }
 
-  #child(schema: Json, parent: ScopedSchema): Lazy {
+  #child(schema: Json, parent: ScopedSchema): LazyNode {
     return once(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
   }
 }
@@ -186,7 +186,7 @@ function impliesType(schema: JsonObject, keyword: string, { draft }: ScopedSchem
 }
 
 function deduplicate(schemas: readonly Json[]): Json[] {
-  return [...new Map(schemas.map(schema => [comparable(schema), schema])).values()]
+  return [...new Map(schemas.map(schema => [canonicalJson(schema), schema])).values()]
 }
 
 function entriesOf(schema: JsonObject, keyword: string): [string, Json][] {
@@ -202,7 +202,7 @@ function hasDefault(json: Json): boolean {
   return isObject(json) && member(json, 'default') !== undefined
 }
 
-function once(build: () => JsonNode): Lazy {
+function once(build: () => JsonNode): LazyNode {
   let node: JsonNode | null = null
   return () => (node ??= build())
 }

@@ -7,48 +7,48 @@ export type JsonNode =
   | { readonly kind: 'string'; readonly keywords: JsonObject }
   | { readonly kind: 'number'; readonly keywords: JsonObject; readonly isInteger: boolean }
   | { readonly kind: 'values'; readonly isConst: boolean; readonly values: readonly Json[] }
-  | { readonly kind: 'not'; readonly inner: Lazy }
-  | Combined
+  | { readonly kind: 'not'; readonly inner: LazyNode }
+  | CombinedNode
   | JsonObjectNode
   | JsonArrayNode
 
 /** A node that is built on first use, because schemas may be recursive. */
-export type Lazy = () => JsonNode
+export type LazyNode = () => JsonNode
 
-export interface Combined {
+export interface CombinedNode {
   readonly kind: 'combined'
   readonly how: 'allOf' | 'anyOf' | 'oneOf'
   /** The subschemas, without duplicates. */
-  readonly parts: readonly Lazy[]
+  readonly parts: readonly LazyNode[]
   /** The source has exactly one part. A repeated part is not single: `oneOf` with a duplicate accepts nothing. */
   readonly isSingle: boolean
 }
 
 /** The undeclared members that are allowed: all, none, or those that match a schema. */
-export type Rest = 'open' | 'closed' | Lazy
+export type ContentModel = 'open' | 'closed' | LazyNode
 
 export interface JsonObjectNode {
   readonly kind: 'object'
   readonly keywords: JsonObject
-  readonly properties: ReadonlyMap<string, Lazy>
+  readonly properties: ReadonlyMap<string, LazyNode>
   /** Names of properties that have a default. */
   readonly withDefault: ReadonlySet<string>
   readonly required: ReadonlySet<string>
-  readonly patterns: readonly { readonly source: string; readonly schema: Lazy }[]
-  readonly additional: Rest
+  readonly patterns: readonly { readonly source: string; readonly schema: LazyNode }[]
+  readonly additional: ContentModel
   /** Null if the keyword is absent. */
-  readonly unevaluated: Rest | null
+  readonly unevaluated: ContentModel | null
   readonly dependentNames: ReadonlyMap<string, ReadonlySet<string>>
-  readonly dependentSchemas: ReadonlyMap<string, Lazy>
+  readonly dependentSchemas: ReadonlyMap<string, LazyNode>
 }
 
 export interface JsonArrayNode {
   readonly kind: 'array'
   readonly keywords: JsonObject
   /** The schema of every item; null if it is absent or the array is a tuple. */
-  readonly all: Lazy | null
+  readonly all: LazyNode | null
   /** The schemas of the tuple positions. */
-  readonly first: readonly Lazy[]
-  readonly additional: Rest
-  readonly unevaluated: Rest | null
+  readonly first: readonly LazyNode[]
+  readonly additional: ContentModel
+  readonly unevaluated: ContentModel | null
 }

@@ -18,7 +18,7 @@ import {
   type ProtoReserved,
   SCALARS
 } from './model.ts'
-import { unescaped } from './tokens.ts'
+import { unescapeString } from './tokens.ts'
 
 /** The `options` of any part of a descriptor. */
 export type OptionsMessage = { readonly $typeName: string }
@@ -135,7 +135,7 @@ class Reader {
     const isLabelled = label !== 'optional' || field.proto3Optional || (this.#isProto2 && oneOfIndex(field) < 0)
     const options = this.#options(field.options)
     if (isFieldSet(field, wkt.FieldDescriptorProtoSchema.field.defaultValue)) {
-      const text = kind === 'bytes' ? unescaped(defaultValue) : defaultValue
+      const text = kind === 'bytes' ? unescapeString(defaultValue) : defaultValue
       const isText = kind === 'string' || kind === 'bytes'
       options.push({ name: 'default', value: isText ? { kind: 'text', text } : { kind: 'word', word: text } })
     }

@@ -96,7 +96,7 @@ export class Tokens {
       }
       if (name !== undefined) return { kind: 'name', text: name, line }
       if (number !== undefined) return { kind: 'number', text: number, line }
-      if (text !== undefined) return { kind: 'text', text: unescaped(text.slice(1, -1)), line }
+      if (text !== undefined) return { kind: 'text', text: unescapeString(text.slice(1, -1)), line }
       if (symbol !== undefined) return { kind: 'symbol', text: symbol, line }
     }
     return { kind: 'end', text: '', line: this.#line }
@@ -113,7 +113,7 @@ function integerOf(text: string): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
-export function unescaped(text: string): string {
+export function unescapeString(text: string): string {
   return text.replace(/\\(?:[xX][\da-fA-F]{1,2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[0-7]{1,3}|[^])/g, escape => {
     const code = escape.slice(1)
     if (/^[xX]./.test(code)) return String.fromCharCode(Number.parseInt(code.slice(1), 16))

@@ -3,7 +3,7 @@
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
+import type { ShareLoad, ShareLoadResponse, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
 import { nothing, respondIfLeader, type ShardTimers } from '../../runtime/shard.ts'
 import type { Group, GroupResult } from '../group.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
@@ -37,7 +37,7 @@ export class ShareStateManager {
   }
 
   /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
-  load(request: ShareLoad): GroupResult<ShareLoaded | null> {
+  load(request: ShareLoad): GroupResult<ShareLoadResponse | null> {
     const { ownerId, fromSlot } = request
     const state = this.#options.store.get(request)
     if (state === undefined) {
@@ -138,7 +138,7 @@ export class ShareStateManager {
     for (const slot of this.#options.store.pagesOf(id).keys()) yield pageRecord(id, { slot, bytes: null })
   }
 
-  #read(state: SharePartitionState, fromSlot: number): ShareLoaded {
+  #read(state: SharePartitionState, fromSlot: number): ShareLoadResponse {
     const { progress } = state
     const pagesBySlot = this.#options.store.pagesOf(state)
     const slots = Int32Array.from(pagesBySlot.keys()).filter(slot => slot >= fromSlot)

@@ -2,7 +2,7 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { ShareLoad, ShareLoaded, ShareWrite } from '../../../rpc/share-state.ts'
+import type { ShareLoad, ShareLoadResponse, ShareWrite } from '../../../rpc/share-state.ts'
 import type { RpcHandlers } from '../../../rpc/table.ts'
 import { errorNameOf } from '../group-coordinator.ts'
 import type { Groups } from '../groups.ts'
@@ -11,7 +11,7 @@ export function shareStateHandlers(
   { runtime }: Pick<Groups, 'runtime'>,
   image: Pick<MetadataImage, 'topicById'>
 ): RpcHandlers<'loadShareState' | 'writeShareStates'> {
-  const load = async (request: ShareLoad): Promise<ShareLoaded> => {
+  const load = async (request: ShareLoad): Promise<ShareLoadResponse> => {
     const { groupId, topicId, partition, leaderEpoch } = request
     const loadedState = await runtime.execute(groupId, ({ share }) => {
       share.existing(groupId)

@@ -12,7 +12,7 @@ import type { CoordinatorResult, TimerOperation } from '../../../../src/coordina
 import { CoordinatorError } from '../../../../src/rpc/coordinator-error.ts'
 import type {
   ShareLoad,
-  ShareLoaded,
+  ShareLoadResponse,
   SharePage,
   SharePartitionId,
   ShareProgress,
@@ -71,7 +71,7 @@ class Shard {
     return sweep !== null
   }
 
-  load(request: ShareLoad): ShareLoaded {
+  load(request: ShareLoad): ShareLoadResponse {
     return this.apply(this.manager.load(request)) ?? this.load(request)
   }
 

@@ -5,7 +5,7 @@ import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { combinations, hasCompatiblePart } from './logic.ts'
-import { arrays, loadItems, objects } from './members.ts'
+import { compareArrays, loadItems, objects } from './members.ts'
 import { finding, type Rule, Solver } from './solver.ts'
 import { assertions, values } from './validation.ts'
 
@@ -46,7 +46,7 @@ function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
   if ('keywords' in reader && 'keywords' in writer) yield* assertions({ reader, writer }, budget)
   if (areBoth(pair, 'values')) yield* values(pair, budget)
   if (areBoth(pair, 'object')) yield* objects(pair, budget)
-  if (areBoth(pair, 'array')) yield* arrays(pair, budget)
+  if (areBoth(pair, 'array')) yield* compareArrays(pair, budget)
   if (areBoth(pair, 'number') && pair.reader.isInteger && !pair.writer.isInteger)
     yield finding('TYPE_NARROWED', '', 'allows only integers')
   // Negation swaps the roles: the writer must exclude every value that the reader excludes.

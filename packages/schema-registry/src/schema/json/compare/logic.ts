@@ -1,6 +1,6 @@
 // Compatibility rules for the applicators `allOf`, `anyOf` and `oneOf`. Their subschemas are called parts.
 import type { Pair } from '../../requirements.ts'
-import type { Combined, JsonNode } from '../node.ts'
+import type { CombinedNode, JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { finding, type Rule } from './solver.ts'
 
@@ -16,14 +16,14 @@ export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: B
 }
 
 /** Loads all parts, so that an invalid part is rejected regardless of its position. */
-function partsOf(node: Combined, budget: Budget): JsonNode[] {
+function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
   budget.spend(node.parts.length)
   // A part that refers to its own schema would be assumed compatible with any other schema.
   return node.parts.map(part => part()).filter(part => part !== node)
 }
 
 /** Each part of the schema with fewer parts needs its own compatible part in the other schema. */
-export function* combinations({ reader, writer }: Pair<Combined>, budget: Budget): Rule {
+export function* combinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
   if (!canReplace(reader, writer)) {
     yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.how}`, `has ${writer.how}`)
     return
@@ -40,7 +40,7 @@ export function* combinations({ reader, writer }: Pair<Combined>, budget: Budget
 }
 
 /** Whether the reader's applicator may replace the writer's. With a single part, all three mean the same. */
-function canReplace(reader: Combined, writer: Combined): boolean {
+function canReplace(reader: CombinedNode, writer: CombinedNode): boolean {
   if (reader.how === writer.how || reader.how === 'anyOf') return true
   return reader.isSingle ? writer.isSingle || writer.how === 'allOf' : writer.isSingle && reader.how === 'oneOf'
 }
@@ -64,7 +64,7 @@ interface Matching {
  * The size of a maximum bipartite matching between compatible parts. Parts are compared on demand, so parts that keep
  * their order need about one comparison each.
  */
-function* matchingSize({ reader, writer }: Pair<Combined>, budget: Budget): Rule<number> {
+function* matchingSize({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule<number> {
   if (reader.parts.length === 0 || writer.parts.length === 0) return 0
   budget.spend(3 * (reader.parts.length + writer.parts.length))
   const readers = reader.parts.map(part => part())

@@ -2,10 +2,10 @@
 // undeclared members are allowed: all (open), none (closed), or those that match a schema (partially open).
 import { listText } from '../../parsed-schema.ts'
 import type { Pair } from '../../requirements.ts'
-import type { JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../node.ts'
+import type { ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { codeOf, finding, type Rule } from './solver.ts'
-import { quoted } from './validation.ts'
+import { truncateText } from './validation.ts'
 
 const MEMBER_STEPS = 10
 
@@ -26,7 +26,7 @@ export function loadItems({ reader, writer }: Pair<JsonArrayNode>, budget: Budge
   if (typeof model === 'function') model()
 }
 
-export function* arrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
+export function* compareArrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   if (reader.all !== null) {
     if (writer.all === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
@@ -49,7 +49,11 @@ export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
   yield* checkUndeclared(pair, 'Properties')
   for (const name of propertyNames(pair)) {
     const token = tokenOf(name, budget)
-    const property: Member = { code: 'PROPERTY', label: `property '${quoted(name)}'`, path: `/properties/${token}` }
+    const property: Member = {
+      code: 'PROPERTY',
+      label: `property '${truncateText(name)}'`,
+      path: `/properties/${token}`
+    }
     const [readerProperty, writerProperty] = [reader.properties.get(name), writer.properties.get(name)]
     const presence = presenceOf(reader, name)
     const isRequired = presence === 'REQUIRED_PROPERTY'
@@ -82,7 +86,7 @@ function* propertyNames({ reader, writer }: Pair<JsonObjectNode>): Generator<str
 }
 
 /** A member that only the writer declares must fit the reader's content model. */
-function* checkRemoved({ code, label, path }: Member, schema: JsonNode, model: Rest): Rule {
+function* checkRemoved({ code, label, path }: Member, schema: JsonNode, model: ContentModel): Rule {
   if (model === 'open') return
   if (model === 'closed') {
     if (schema.kind !== 'nothing')
@@ -94,7 +98,7 @@ function* checkRemoved({ code, label, path }: Member, schema: JsonNode, model: R
 }
 
 /** A member that only the reader declares must accept the values that the writer's content model allows. */
-function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: Rest, codeIfOpen: string): Rule {
+function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: ContentModel, codeIfOpen: string): Rule {
   if (model === 'closed') return
   if (model === 'open') {
     if (schema.kind !== 'anything')
@@ -126,23 +130,23 @@ function* dependencies({ reader, writer }: Pair<JsonObjectNode>, budget: Budget)
     const addedNames = [...readerDependency].filter(other => !writerDependency?.has(other))
     if (writerDependency && addedNames.length === 0) continue
     const change = readerDependency.size - addedNames.length === writerDependency?.size ? 'EXTENDED' : 'CHANGED'
-    const description = `requires [${quoted(listText(addedNames, quoted))}] together with '${quoted(name)}'`
+    const description = `requires [${truncateText(listText(addedNames, truncateText))}] together with '${truncateText(name)}'`
     yield finding(`DEPENDENCY_ARRAY_${writerDependency ? change : 'ADDED'}`, path, description)
   }
   for (const [name, readerDependency] of reader.dependentSchemas) {
     const path = `/dependencies/${tokenOf(name, budget)}`
     const writerDependency = writer.dependentSchemas.get(name)
     if (writerDependency) yield { reader: readerDependency(), writer: writerDependency(), path }
-    else yield finding('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${quoted(name)}'`)
+    else yield finding('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${truncateText(name)}'`)
   }
 }
 
-function contentModel({ additional, unevaluated }: Container): Rest {
+function contentModel({ additional, unevaluated }: Container): ContentModel {
   return additional === 'open' ? (unevaluated ?? 'open') : additional
 }
 
 /** The first pattern that matches `name` applies. An object with `patternProperties` never counts as open. */
-function contentModelFor(object: JsonObjectNode, name: string, budget: Budget): Rest {
+function contentModelFor(object: JsonObjectNode, name: string, budget: Budget): ContentModel {
   const matchingPattern = object.patterns.find(({ source }) => budget.matches(source, name))
   const model = matchingPattern?.schema ?? contentModel(object)
   return model === 'open' && object.patterns.length > 0 ? 'closed' : model

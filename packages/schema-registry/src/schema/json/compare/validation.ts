@@ -1,6 +1,6 @@
 // Compatibility rules for the validation vocabulary: the keywords that constrain a value without a subschema.
 import { decimalOf, isMultipleOf } from '../../decimal.ts'
-import { comparable, digitsOf, type Json, numberOf } from '../../json-text.ts'
+import { canonicalJson, digitsOf, type Json, numberOf } from '../../json-text.ts'
 import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
@@ -67,8 +67,8 @@ export function* assertions({ reader, writer }: Pair<Extract<JsonNode, { keyword
       yield finding(
         `${code}_${suffix}`,
         `/${keyword}`,
-        `has ${keyword} ${quoted(readerText)}`,
-        `has ${quoted(writerText)}`
+        `has ${keyword} ${truncateText(readerText)}`,
+        `has ${truncateText(writerText)}`
       )
   }
 }
@@ -84,7 +84,7 @@ export function* values({ reader, writer }: Pair<Values>, budget: Budget): Rule 
   if (missingValues.length === 0) return
   const rule =
     writerTexts.size - missingValues.length === readerTexts.size ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED'
-  yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${quoted(missingValues.join(', '))}`)
+  yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${truncateText(missingValues.join(', '))}`)
 }
 
 function textsOf(node: Values, budget: Budget): ReadonlySet<string> {
@@ -96,11 +96,11 @@ function textsOf(node: Values, budget: Budget): ReadonlySet<string> {
 /** Serializes a value canonically, for equality checks. Scalars take a faster path and cost fewer steps. */
 function textOf(value: Json, budget: Budget): string {
   const isScalar = typeof value !== 'object'
-  const text = isScalar ? JSON.stringify(value) : comparable(value)
+  const text = isScalar ? JSON.stringify(value) : canonicalJson(value)
   budget.spend(3 + (isScalar ? text.length / 16 : text.length))
   return text
 }
 
-export function quoted(text: string): string {
+export function truncateText(text: string): string {
   return text.length > QUOTED_CHARS_MAX ? `${text.slice(0, QUOTED_CHARS_MAX)}...` : text
 }
