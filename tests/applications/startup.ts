@@ -13,7 +13,7 @@ export async function withRetries(step: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Consumes the topic from the beginning, and until `signal` is aborted restarts the consumer where KafkaJS does not. */
+/** Consumes the topic from its start, and until `signal` is aborted restarts the consumer where KafkaJS does not. */
 export async function consume(
   consumer: Consumer,
   topic: string,

@@ -118,8 +118,8 @@ function emptyCandidateProblem(
   const risk = `below metadata.version ${LOG_COMPARISON_LEVEL}, broker ${candidate.id} would be elected although it reports no records`
   const brokerWithRecords = replicaBrokers.find(({ id }) => sizeOf(partition, id) > 0)
   if (brokerWithRecords !== undefined) {
-    const upgradeRemedy = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
-    return `${risk}, and broker ${brokerWithRecords.id} has some: ${upgradeRemedy}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
+    const hint = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
+    return `${risk}, and broker ${brokerWithRecords.id} has some: ${hint}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
   }
   const unreportedIds = replicaBrokers
     .filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0)

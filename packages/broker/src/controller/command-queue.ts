@@ -146,7 +146,8 @@ function requireVersion(records: readonly MetadataRecord[], protocolVersion: num
     if (record.type === 'protocol-version') version = record.version
     const requiredVersion = versionNeededBy(record)
     if (requiredVersion <= version) continue
-    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${metadataLevelOf(requiredVersion)}\``
+    const level = metadataLevelOf(requiredVersion)
+    const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${level}\``
     throw new ProposalRefused('UNSUPPORTED_VERSION', `metadata.version is too low for this change: ${remedy}`)
   }
 }

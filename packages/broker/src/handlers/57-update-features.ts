@@ -116,7 +116,8 @@ function problemOf(
   if (feature === METADATA) return level > currentLevel ? null : `${name} cannot be lowered`
   if (feature === SHARE && level > currentLevel) {
     const requiredLevel = metadataLevelOf(SHARE_GROUP_VERSION)
-    return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${requiredLevel}\``
+    const command = `streambus feature set metadata.version=${requiredLevel}`
+    return `${name} follows metadata.version: upgrade all brokers, then run \`${command}\``
   }
   return feature === TRANSACTIONS ? null : `${name} cannot be changed`
 }

@@ -67,7 +67,7 @@ export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFil
       value=${query.get('find') ?? ''} onChange=${setter('find')}
     />
     <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${setter('in')}>
-      ${SEARCH_FIELDS.map(searchField => html`<option value=${searchField}>${searchField === 'anywhere' ? searchField : `in the ${searchField}`}</option>`)}
+      ${SEARCH_FIELDS.map(name => html`<option value=${name}>${name === 'anywhere' ? name : `in the ${name}`}</option>`)}
     </select>
     ${
       hasKinds

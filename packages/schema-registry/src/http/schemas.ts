@@ -12,7 +12,7 @@ const SCHEMAS_MAX = 1000
 
 export function schemaRoutes({ registry, probe }: RouteContext): readonly RegistryRoute[] {
   /** The versions that share an id; throws when there is none. */
-  const findById = async (
+  const byId = async (
     call: RouteRequest
   ): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
@@ -33,7 +33,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       method: 'GET',
       path: '/schemas/ids/:id',
       handle: async call => {
-        const { state, versions } = await findById(call)
+        const { state, versions } = await byId(call)
         const version = versions[0] as SchemaVersion
         const responseVersion = withQualifiedReferences(
           { ...version, schema: textOf(version, call, state) },
@@ -47,7 +47,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       method: 'GET',
       path: '/schemas/ids/:id/schema',
       handle: async call => {
-        const { state, versions } = await findById(call)
+        const { state, versions } = await byId(call)
         return { plain: textOf(versions[0] as SchemaVersion, call, state) }
       }
     },
@@ -55,14 +55,14 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
       method: 'GET',
       path: '/schemas/ids/:id/subjects',
       handle: async call =>
-        call.page(visibleVersions((await findById(call)).versions, call).map(({ subject }) => subject))
+        call.page(visibleVersions((await byId(call)).versions, call).map(({ subject }) => subject))
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/versions',
       handle: async call =>
         call.page(
-          visibleVersions((await findById(call)).versions, call).map(({ subject, version }) => ({ subject, version }))
+          visibleVersions((await byId(call)).versions, call).map(({ subject, version }) => ({ subject, version }))
         )
     },
     {
