@@ -66,9 +66,7 @@ export class LogCorrupt extends Error {
   }
 }
 
-/**
- * A segment that could not be read a moment ago. It is tried again after a while; nothing of it is served until then.
- */
+/** A recent read of this segment failed. Its records are not served until a later retry succeeds. */
 export class SegmentOffline extends Error {
   override readonly name = 'SegmentOffline'
   readonly path: string
@@ -98,8 +96,8 @@ export function isUnreadable(error: unknown): error is LogCorrupt | DiskError | 
  * always counts as a disk failure.
  */
 export function isResourceExhausted(error: DiskError): boolean {
-  const isShort = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
-  return isShort && (error.operation === 'write' || error.operation === 'open')
+  const isExhaustionCode = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
+  return isExhaustionCode && (error.operation === 'write' || error.operation === 'open')
 }
 
 export function isOutOfDescriptors(error: unknown): boolean {

@@ -4,7 +4,7 @@ export type LogFileKind = 'log' | 'index' | 'timeindex' | 'txnindex' | 'snapshot
 export const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
 /** The kinds of files that make up a segment, the data file first. */
 export const SEGMENT_KINDS = ['log', ...INDEX_KINDS] as const
-const PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
+const LOG_FILE_NAME_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'
 export const LOG_START_FILE = 'log-start-offset'
@@ -20,10 +20,10 @@ export const CORRUPT_SUFFIX = '.corrupt'
 /** The subdirectory of a log directory that holds the metadata log, its snapshots and the Raft vote. */
 export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
-/** In a log directory: the console's history, which may be deleted and is not backed up. */
+/** The subdirectory of a log directory that holds the console's history. It may be deleted and is not backed up. */
 export const HISTORY_DIRECTORY = '.history'
 
-/** Kafka's name: the base offset in 20 digits, so that names sort like offsets. */
+/** Builds a file name as Kafka does: the base offset is padded to 20 digits, so that names sort by offset. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {
   return `${String(baseOffset).padStart(20, '0')}.${kind}`
 }
@@ -35,7 +35,7 @@ export function tornFileName(baseOffset: number, position: number): string {
 
 /** Returns null unless the name is that of a segment, index or producer snapshot file. */
 export function parseLogFileName(name: string): { baseOffset: number; kind: LogFileKind } | null {
-  const match = PATTERN.exec(name)
+  const match = LOG_FILE_NAME_PATTERN.exec(name)
   if (match === null) return null
   const baseOffset = Number(match[1])
   return Number.isSafeInteger(baseOffset) ? { baseOffset, kind: match[2] as LogFileKind } : null

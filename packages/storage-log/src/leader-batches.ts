@@ -1,4 +1,4 @@
-// Checks what a follower has fetched from its leader, and fills the gaps that compaction has left there.
+// Validates the batches that a follower fetched from its leader, and fills compaction gaps with empty batches.
 import {
   BASE_TIMESTAMP_AT,
   computeCrc,
@@ -38,31 +38,31 @@ export interface RunLimits {
  * write. Reads the first batch's header into `first`. Throws AppendError if a batch is invalid.
  */
 export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits: RunLimits): number {
-  let end = checkedEnd(bytes, start, first, limits.latestEpoch)
+  let end = validatedBatchEnd(bytes, start, first, limits.latestEpoch)
   if (first.baseOffset < limits.endOffset) throw appendError(`offset ${first.baseOffset} is below ${limits.endOffset}`)
   const batch = new StoredBatch()
   let { leaderEpoch, lastOffset } = first
   while (end < bytes.length) {
-    const next = checkedEnd(bytes, end, batch, leaderEpoch)
+    const nextEnd = validatedBatchEnd(bytes, end, batch, leaderEpoch)
     if (batch.baseOffset <= lastOffset) throw appendError(`offset ${batch.baseOffset} comes after ${lastOffset}`)
-    const isNext = batch.baseOffset === lastOffset + 1
-    if (!isNext || next - start > limits.bytesMax || batch.lastOffset > limits.offsetMax) break
+    const isContiguous = batch.baseOffset === lastOffset + 1
+    if (!isContiguous || nextEnd - start > limits.bytesMax || batch.lastOffset > limits.offsetMax) break
     leaderEpoch = batch.leaderEpoch
     lastOffset = batch.lastOffset
-    end = next
+    end = nextEnd
   }
   if (leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${leaderEpoch} is newer than its leader's`)
   return end
 }
 
 /**
- * The leader's filler may begin below the end of the follower's log. Returns the part of it that the follower lacks,
- * and null if `bytes` begin with any other batch. Throws AppendError as `runEnd` does.
+ * The leader's filler batch (see `fillerFor`) may begin below the follower's log end offset. Returns the part that the
+ * follower lacks, or null if `bytes` begin with any other batch. Throws AppendError as `runEnd` does.
  */
 export function restOfFiller(bytes: Buffer, limits: Omit<RunLimits, 'bytesMax' | 'offsetMax'>): Buffer | null {
   if (bytes.length < HEADER_BYTES || !isFiller(bytes) || readBaseOffset(bytes, 0) >= limits.endOffset) return null
   const batch = new StoredBatch()
-  checkedEnd(bytes, 0, batch, limits.latestEpoch)
+  validatedBatchEnd(bytes, 0, batch, limits.latestEpoch)
   if (batch.lastOffset < limits.endOffset) return null
   if (batch.leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${batch.leaderEpoch} is newer than its leader's`)
   return fillerFor(limits.endOffset, batch.lastOffset + 1, batch.leaderEpoch)
@@ -72,18 +72,19 @@ function isFiller(bytes: Buffer): boolean {
   return readSizeInBytes(bytes, 0) === HEADER_BYTES && readProducerId(bytes, 0) < 0
 }
 
-function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: number): number {
-  if (bytes.length - at < HEADER_BYTES) throw appendError('a batch header is truncated')
-  batch.read(bytes, at)
-  const end = at + batch.sizeBytes
+function validatedBatchEnd(bytes: Buffer, position: number, batch: StoredBatch, epochMin: number): number {
+  if (bytes.length - position < HEADER_BYTES) throw appendError('a batch header is truncated')
+  batch.read(bytes, position)
+  const end = position + batch.sizeBytes
   if (!batch.isPlausible || end > bytes.length) throw appendError('the bytes are not a whole batch')
   if (batch.leaderEpoch < epochMin) throw appendError(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
-  if (computeCrc(bytes, at, end) !== batch.crc) throw appendError(`the batch at offset ${batch.baseOffset} is corrupt`)
+  if (computeCrc(bytes, position, end) !== batch.crc)
+    throw appendError(`the batch at offset ${batch.baseOffset} is corrupt`)
   return end
 }
 
-function appendError(what: string): AppendError {
-  return new AppendError('CORRUPT_MESSAGE', `from the leader: ${what}`)
+function appendError(reason: string): AppendError {
+  return new AppendError('CORRUPT_MESSAGE', `from the leader: ${reason}`)
 }
 
 /**

@@ -1,4 +1,4 @@
-// Changes the files of a log (new segments, deletion, truncation, snapshots) so that a crash does no harm.
+// Crash-safe changes to a log's files: segment rolls, deletion, truncation and producer snapshots.
 import { assert, type Clock, type DiskWork } from '@streambus/base'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
@@ -27,7 +27,7 @@ const CLEAN_REPLAY_BYTES_MAX = 64 * 1024
 
 export interface LogLayoutOptions {
   readonly clock: Clock
-  /** Called before the end of the log moves below what may be checkpointed as durable. */
+  /** Called before the log end offset may drop below the checkpointed recovery point. */
   readonly lowerRecoveryPoint: (offset: number) => void
   readonly expirationMs: () => number
 }
@@ -47,9 +47,9 @@ export class LogLayout {
   readonly #gaps: CompactionGaps
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
-  readonly #start: LogStart
+  readonly #logStart: LogStart
   /** The names of the `.torn` files. They are listed only once, because only recovery creates them. */
-  #torn: readonly string[] | null = null
+  #tornFileNames: readonly string[] | null = null
   #sizeAtSnapshot: number
   /** A lower bound of the active segment's bytes that the latest producer snapshot covers. */
   #snapshotBytes = 0
@@ -63,17 +63,17 @@ export class LogLayout {
     this.producers = recovered.producers
     this.lost = recovered.lost
     this.#gaps = recovered.gaps
-    this.#start = new LogStart(context.disk, context.directory, recovered.logStartOffset)
+    this.#logStart = new LogStart(context.disk, context.directory, recovered.logStartOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
   }
 
   get logStartOffset(): number {
-    return this.#start.offset
+    return this.#logStart.offset
   }
 
-  /** Ahead of `logStartOffset` while a deletion is being prepared. */
+  /** The log start offset on disk. It is ahead of `logStartOffset` while a deletion is being prepared. */
   get storedStartOffset(): number {
-    return this.#start.storedOffset
+    return this.#logStart.storedOffset
   }
 
   get active(): Segment {
@@ -112,37 +112,37 @@ export class LogLayout {
    * fsynced, so that only the last segment can have a torn tail.
    */
   roll(nowMs: number): void {
-    const old = this.active
-    old.dropReserve()
+    const oldSegment = this.active
+    oldSegment.dropReserve()
     this.saveSnapshot()
-    old.saveIndexes(true)
+    oldSegment.saveIndexes(true)
     this.epochs.save()
-    this.segments.push(createSegment(this.#context, old.endOffset, nowMs))
+    this.segments.push(createSegment(this.#context, oldSegment.endOffset, nowMs))
     this.#snapshotBytes = 0
-    old.seal()
+    oldSegment.seal()
   }
 
   /** Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. Throws DiskError. */
   storeLogStart(offset: number): DiskWork {
-    return this.#start.store(offset)
+    return this.#logStart.store(offset)
   }
 
   moveLogStart(offset: number): void {
-    this.#start.raise(offset)
+    this.#logStart.raise(offset)
     this.epochs.truncateFromStart(offset)
     this.lost.truncateFromStart(offset)
   }
 
   copyLogStart(): void {
-    this.#start.saveCopy()
+    this.#logStart.saveCopy()
   }
 
   /** Cancels pending log start writes, so that no file is renamed after the log is closed. */
   close(): void {
-    this.#start.abandon()
+    this.#logStart.abandon()
   }
 
-  /** Whether the oldest segment lies below the log start as a whole, and is not the active one. */
+  /** Whether the oldest segment is inactive and entirely below the log start offset. */
   get isFirstDeleted(): boolean {
     return this.segments.count > 1 && this.segments.first.endOffset <= this.logStartOffset
   }
@@ -200,11 +200,11 @@ export class LogLayout {
     // if the segment was inactive: it may have gaps, which recovery treats as corruption in the last segment.
     if (active.endOffset < endOffset || (wasInactive && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
     // The log start offset may have been inside the batch that was just removed.
-    this.#start.reset(Math.min(this.logStartOffset, endOffset))
-    this.#truncated(nowMs)
+    this.#logStart.reset(Math.min(this.logStartOffset, endOffset))
+    this.#finishTruncation(nowMs)
   }
 
-  /** Drops all records; the next one gets `offset`. */
+  /** Deletes all records, and restarts the log at `offset`. */
   restartAt(offset: number, nowMs: number): void {
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, 0)
@@ -212,20 +212,20 @@ export class LogLayout {
     this.isPartlyTruncated = true
     // A higher log start offset is stored first, so that crash recovery deletes the records below it. A lower one is
     // stored last, so that deleted records cannot reappear.
-    const isUpwards = offset > this.logStartOffset
-    if (isUpwards) this.#start.storeNow(offset)
+    const raisesLogStart = offset > this.logStartOffset
+    if (raisesLogStart) this.#logStart.storeNow(offset)
     // Delete the producer snapshots before the segments, so that old producer state is never applied to new records.
     this.snapshots.dropAbove(-1)
-    const removed = this.segments.all
-    const isBelowStart = ({ endOffset }: Segment): boolean => isUpwards && endOffset <= offset
-    this.#deleteNewestFirst(removed.filter(segment => !isBelowStart(segment)))
-    for (const segment of removed) if (isBelowStart(segment)) this.#delete(segment)
+    const removedSegments = this.segments.all
+    const isBelowStart = ({ endOffset }: Segment): boolean => raisesLogStart && endOffset <= offset
+    this.#deleteNewestFirst(removedSegments.filter(segment => !isBelowStart(segment)))
+    for (const segment of removedSegments) if (isBelowStart(segment)) this.#delete(segment)
     this.segments.reset(createSegment(this.#context, offset, nowMs))
-    this.#start.reset(offset)
-    if (isUpwards) this.lost.truncateFromStart(offset)
+    this.#logStart.reset(offset)
+    if (raisesLogStart) this.lost.truncateFromStart(offset)
     // The records that come next may be of an earlier epoch than those that were dropped.
     this.epochs.truncateFromEnd(0)
-    this.#truncated(nowMs)
+    this.#finishTruncation(nowMs)
   }
 
   /**
@@ -234,19 +234,19 @@ export class LogLayout {
    */
   swapIn(group: CleanedGroup, nowMs: number): boolean {
     const { disk, directory } = this.#context
-    const replaced = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
+    const replacedSegments = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
     this.#gaps.record([group], this.segments.all)
-    const ended = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
-    const starts = ended.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
-    saveCompactedEpochs(disk, directory, starts)
-    for (const segment of replaced) segment.release()
+    const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
+    const epochStarts = earlierEpochs.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
+    saveCompactedEpochs(disk, directory, epochStarts)
+    for (const segment of replacedSegments) segment.release()
     if (!swapIn(disk, directory, group)) return false
-    const createdMs = replaced[0]?.createdMs ?? nowMs
-    const cleaned = new Segment(this.#context, { ...group, createdMs })
-    cleaned.writtenMs = replaced.at(-1)?.writtenMs ?? createdMs
-    cleaned.lastAppendMs = replaced.at(-1)?.lastAppendMs ?? -1
-    this.segments.replace(replaced, cleaned)
+    const createdMs = replacedSegments[0]?.createdMs ?? nowMs
+    const cleanedSegment = new Segment(this.#context, { ...group, createdMs })
+    cleanedSegment.writtenMs = replacedSegments.at(-1)?.writtenMs ?? createdMs
+    cleanedSegment.lastAppendMs = replacedSegments.at(-1)?.lastAppendMs ?? -1
+    this.segments.replace(replacedSegments, cleanedSegment)
     return true
   }
 
@@ -259,16 +259,17 @@ export class LogLayout {
    */
   abortedBetween(fromOffset: number, untilOffset: number): AbortedTransaction[] {
     const { segments } = this
-    const found: AbortedTransaction[] = []
+    const transactions: AbortedTransaction[] = []
     for (let i = segments.floorIndex(fromOffset); i < segments.count; i++) {
       const segment = segments.use(i)
       // Use the result of `loadAborted` directly, because the segment's cached copy may already be evicted.
       for (const transaction of segment.aborted ?? this.loadAborted(segment, this.#options.clock.wallMs())) {
-        if (transaction.lastOffset >= fromOffset && transaction.firstOffset < untilOffset) found.push(transaction)
-        if (transaction.lastStableOffset >= untilOffset) return found
+        if (transaction.lastOffset >= fromOffset && transaction.firstOffset < untilOffset)
+          transactions.push(transaction)
+        if (transaction.lastStableOffset >= untilOffset) return transactions
       }
     }
-    return found
+    return transactions
   }
 
   /**
@@ -277,41 +278,41 @@ export class LogLayout {
    */
   undecidedAt(offset: number, nowMs: number): number {
     if (!this.producers.hasTransactions) return -1
-    return loadProducerState(this.#replay(nowMs), offset).firstUndecidedOffset
+    return loadProducerState(this.#replayOptions(nowMs), offset).firstUndecidedOffset
   }
 
   /** Rebuilds a segment's list of aborted transactions by replaying the log. Throws LogCorrupt. */
   loadAborted(segment: Segment, nowMs: number): readonly AbortedTransaction[] {
-    const aborted = findAborted(this.#replay(nowMs), segment)
+    const aborted = findAborted(this.#replayOptions(nowMs), segment)
     segment.setAborted(aborted)
     return aborted
   }
 
   #beginSegmentAt(offset: number, nowMs: number): void {
-    const old = this.active
-    const hasGap = old.endOffset < offset
-    old.endOffset = offset
-    if (hasGap) this.#gaps.record([old], this.segments.all)
-    if (old.aborted === null) this.loadAborted(old, nowMs)
-    old.saveIndexes(true)
+    const oldSegment = this.active
+    const hasGap = oldSegment.endOffset < offset
+    oldSegment.endOffset = offset
+    if (hasGap) this.#gaps.record([oldSegment], this.segments.all)
+    if (oldSegment.aborted === null) this.loadAborted(oldSegment, nowMs)
+    oldSegment.saveIndexes(true)
     this.epochs.save()
     this.segments.push(createSegment(this.#context, offset, nowMs))
-    old.seal()
+    oldSegment.seal()
   }
 
-  #truncated(nowMs: number): void {
+  #finishTruncation(nowMs: number): void {
     const { endOffset } = this.active
     this.#snapshotBytes = 0
     this.epochs.truncateFromEnd(endOffset)
     this.#gaps.truncateFromEnd(endOffset)
     this.snapshots.dropAbove(endOffset)
-    const replay = this.#replay(nowMs)
+    const replay = this.#replayOptions(nowMs)
     this.producers = loadProducerState(replay, endOffset)
     if (this.active.aborted === null) this.loadAborted(this.active, nowMs)
     this.isPartlyTruncated = false
   }
 
-  #replay(nowMs: number): ReplayOptions {
+  #replayOptions(nowMs: number): ReplayOptions {
     const expirationMs = this.#options.expirationMs()
     return { segments: this.segments.all, snapshots: this.snapshots, nowMs, expirationMs }
   }
@@ -337,8 +338,8 @@ export class LogLayout {
 
   /** Deletes a segment's files without fsyncing the directory. */
   #delete(segment: Segment): void {
-    this.#torn ??= listTornFiles(this.#context)
-    deleteSegment(this.#context, segment, this.#torn)
+    this.#tornFileNames ??= listTornFiles(this.#context)
+    deleteSegment(this.#context, segment, this.#tornFileNames)
   }
 
   #syncDirectory(): void {

@@ -1,11 +1,11 @@
-// Types of the options for opening a log, and for what is written to it and read from it.
+// The option and result types for opening, appending to and reading a log.
 import type { ByteSource, Clock, Disk, DiskError } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 import type { Journal } from './journal/journal.ts'
 import type { LogProbe } from './log-probe.ts'
 import type { OpenFiles } from './segment/open-files.ts'
 
-/** Where a batch comes from: only a client's sequence is checked, and a replica's offsets are kept. */
+/** The source of a batch. Sequence numbers are checked only for clients, and replicated batches keep their offsets. */
 export type AppendOrigin = 'client' | 'coordinator' | 'replica' | 'raft'
 
 export interface AppendOptions {
@@ -33,7 +33,7 @@ export interface ProducerTransaction {
 }
 
 export interface AppendResult {
-  /** `duplicate`: the batch is in the log already, at these offsets; success for the producer. */
+  /** `duplicate` means that the log already has the batch at these offsets. The producer sees a success. */
   readonly kind: 'appended' | 'duplicate'
   /** The batch's base offset, or −1 for an old duplicate that is only known to precede `lastOffset`. */
   readonly baseOffset: number
@@ -103,7 +103,7 @@ export interface LogOptions {
   readonly syncsLater?: boolean
   /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then does not imply a clean shutdown. */
   readonly checkedMs?: number
-  /** False for an owner that checks the log's completeness itself: `lostRanges` is not kept on disk. Default true. */
+  /** Whether `lostRanges` is persisted. Set to false if the caller checks for lost records itself. Default: true. */
   readonly storesLostRanges?: boolean
   /** Buffers for reads. Default: a fresh one per read. */
   readonly buffers?: ReadBufferPool

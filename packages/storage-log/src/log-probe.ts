@@ -1,5 +1,5 @@
 // Interface through which a log reports appends, reads, fsyncs and recoveries to the metrics and the operator's log.
-/** A small file that failed its checksum: it counts as missing. */
+/** A metadata file that failed its checksum and is treated as missing. */
 export interface IgnoredFile {
   readonly path: string
   /** Why the file is invalid. */
@@ -17,9 +17,9 @@ export interface TornTail {
   readonly hasBatches: boolean
 }
 
-/** Offsets between two batches that should be in a segment file and are not. */
+/** A range of offsets that is missing from the segment files. */
 export interface Hole {
-  /** The segment whose file ends too early, or the first one when those before it are missing. */
+  /** The path of the segment that ends too early, or of the first segment if earlier segments are missing. */
   readonly path: string
   readonly fromOffset: number
   /** The exclusive end of the missing range. */
@@ -38,22 +38,22 @@ export interface LogProbe {
   opened(durationMs: number, directory: string): void
   /** Reports an append. `durationMs` is the duration of its write. */
   appended(records: number, bytes: number, durationMs: number): void
-  /** One completed group commit. */
+  /** Reports a completed group commit. */
   flushed(durationMs: number, trigger: FlushTrigger): void
   rolled(): void
-  /** One read call that found data; `durationMs` includes the lookup of its position. */
+  /** Reports a read that returned data. `durationMs` includes the lookup of the file position. */
   readBytes(bytes: number, durationMs: number): void
   segmentsDeleted(segments: number, bytes: number): void
   /** Reports idle producers whose state has expired. */
   producersExpired(count: number): void
   /** The index of the segment file `path` was rebuilt from it. */
   indexRebuilt(path: string, fault: IndexFault): void
-  /** Recovery after an unclean shutdown: how much was checked and how much of it was a torn tail. */
+  /** Reports recovery from an unclean shutdown: the bytes scanned, and the bytes truncated as a torn tail. */
   recovered(scannedBytes: number, cutBytes: number): void
   /** Recovery has saved the invalid bytes after the last valid batch to `tail.path`, and is about to truncate them. */
   tailSetAside(tail: TornTail): void
   fileIgnored(file: IgnoredFile): void
-  /** Records are missing that no compaction is known to have removed; what is left is served. */
+  /** Reports missing records that compaction does not account for. The remaining records are still served. */
   holeFound(hole: Hole): void
   /** A read failed; records in [fromOffset, untilOffset) are not served for a while. */
   rangeOffline(path: string, fromOffset: number, untilOffset: number, cause: Error): void

@@ -1,4 +1,4 @@
-// Reads records from the segments of one log, and takes segments that cannot be read out of service for a while.
+// Reads records from the segments of one log, and temporarily marks unreadable segments offline.
 import { type Clock, DiskError } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
@@ -15,7 +15,7 @@ export class LogReader implements ReadHost {
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
   /** Null until a corruption listener is set. While it is null, reads leave CRC verification to consumers. */
-  #check: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
+  #verification: { readonly verifier: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
   #lastSegment: Segment | null = null
   #lastPosition = 0
@@ -29,25 +29,25 @@ export class LogReader implements ReadHost {
 
   /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */
   read(options: ReadOptions): ReadResult {
-    const found = this.attempt(() => this.#read(options))
-    if (this.#check !== null && found.buffer !== null) this.#checkLast(found, found.buffer)
-    return found
+    const result = this.attempt(() => this.#read(options))
+    if (this.#verification !== null && result.buffer !== null) this.#verifyLastRead(result, result.buffer)
+    return result
   }
 
   /** Enables CRC verification of each batch at its first read, and sets the corruption listener. */
   onCorruption(listener: CorruptionListener): void {
-    this.#check ??= { verifier: new ReadVerifier(this.#segments, this.pool, this.#clock), listener }
+    this.#verification ??= { verifier: new ReadVerifier(this.#segments, this.pool, this.#clock), listener }
   }
 
   distrust(): void {
-    this.#check?.verifier.distrust()
+    this.#verification?.verifier.distrust()
   }
 
   /** Verifies all batches in steps, and reports the first corrupt one to the corruption listener. */
   *checkAll(stepBytes: number): Generator<number, void> {
-    if (this.#check === null) return
+    if (this.#verification === null) return
     try {
-      yield* this.#check.verifier.all(stepBytes)
+      yield* this.#verification.verifier.all(stepBytes)
     } catch (error) {
       if (isCorruption(error)) this.#reportCorruption(error)
       else if (!(error instanceof DiskError)) throw error
@@ -83,24 +83,25 @@ export class LogReader implements ReadHost {
   }
 
   /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
-  #checkLast(found: ReadResult, batches: Buffer): void {
+  #verifyLastRead(result: ReadResult, batches: Buffer): void {
     // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
     if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
-      this.#check?.verifier.findCorruption(this.#lastSegment as Segment, position, position + found.bytes) ?? null
+      this.#verification?.verifier.findCorruption(this.#lastSegment as Segment, position, position + result.bytes) ??
+      null
     try {
       const corruption = this.attempt(check)
       if (corruption !== null && this.#reportCorruption(corruption)) throw corruption
     } catch (error) {
-      found.release()
+      result.release()
       throw error
     }
   }
 
   #reportCorruption(error: LogCorrupt | DiskError): boolean {
     const segment = this.#segments.all.find(({ path }) => path === error.path)
-    return segment !== undefined && this.#check?.listener(error, segment.endOffset) === true
+    return segment !== undefined && this.#verification?.listener(error, segment.endOffset) === true
   }
 
   #read(options: ReadOptions): ReadResult {
@@ -110,11 +111,11 @@ export class LogReader implements ReadHost {
       const segment = this.#segments.use(i)
       const position = segment.positionOf(fromOffset)
       if (position < 0) continue
-      const found = readBatches(segment, position, this, options)
+      const result = readBatches(segment, position, this, options)
       this.#lastSegment = segment
       this.#lastPosition = position
-      if (found.buffer !== null) this.#probe.readBytes(found.buffer.length, this.#clock.monotonicMs() - startedMs)
-      return found
+      if (result.buffer !== null) this.#probe.readBytes(result.buffer.length, this.#clock.monotonicMs() - startedMs)
+      return result
     }
     return emptyRead(fromOffset)
   }
@@ -136,9 +137,13 @@ export class LogReader implements ReadHost {
 
 function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean {
   let nextOffset = baseOffset
-  for (let at = 0; at + HEADER_BYTES <= batches.length; at += Math.max(HEADER_BYTES, readSizeInBytes(batches, at))) {
-    if (readBaseOffset(batches, at) < nextOffset) return false
-    nextOffset = readLastOffset(batches, at) + 1
+  for (
+    let position = 0;
+    position + HEADER_BYTES <= batches.length;
+    position += Math.max(HEADER_BYTES, readSizeInBytes(batches, position))
+  ) {
+    if (readBaseOffset(batches, position) < nextOffset) return false
+    nextOffset = readLastOffset(batches, position) + 1
   }
   return nextOffset <= endOffset
 }

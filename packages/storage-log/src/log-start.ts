@@ -1,4 +1,4 @@
-// Stores the first valid offset of a log in a small file of its own.
+// Persists a partition's log start offset in its `log-start-offset` file.
 import { type Disk, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
 import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
@@ -23,7 +23,7 @@ export function readLogStart(
   return isOffset ? { offset, problem: null } : { offset: null, problem: 'it holds no offset' }
 }
 
-/** Durable when it returns. Throws DiskError. */
+/** Durably writes the log start offset. Throws DiskError. */
 export function writeLogStart(disk: Disk, directory: string, offset: number): void {
   writeCheckpoint(disk, `${directory}/${LOG_START_FILE}`, [String(offset)])
 }
@@ -37,8 +37,8 @@ export class LogStart {
   readonly #directory: string
   #offset: number
   /** The offset in the file, which may be ahead of `offset`, and the offset that is known to survive a power loss. */
-  #stored: number
-  #durable: number
+  #storedOffset: number
+  #durableOffset: number
   /** Numbers the temporary files of `store`, because several calls may be in flight. */
   #storeCount = 0
   /** Incremented to cancel all `store` calls in flight. */
@@ -48,42 +48,42 @@ export class LogStart {
     this.#disk = disk
     this.#directory = directory
     this.#offset = offset
-    this.#stored = offset
-    this.#durable = offset
+    this.#storedOffset = offset
+    this.#durableOffset = offset
   }
 
   get offset(): number {
     return this.#offset
   }
 
-  /** Where the log starts when it is opened again. */
+  /** The log start offset on disk, which applies when the log is reopened. */
   get storedOffset(): number {
-    return this.#stored
+    return this.#storedOffset
   }
 
   /** Durably raises the stored offset to at least `offset`, with asynchronous fsyncs. Throws DiskError. */
   *store(offset: number): DiskWork {
-    if (offset <= this.#durable) return
+    if (offset <= this.#durableOffset) return
     const resetCount = this.#resetCount
-    if (offset > this.#stored) {
-      const temporary = this.#writeTemporary(offset)
-      yield () => syncedFile(this.#disk, temporary)
-      if (resetCount !== this.#resetCount || offset <= this.#stored) {
-        if (this.#disk.exists(temporary)) this.#disk.unlink(temporary)
+    if (offset > this.#storedOffset) {
+      const temporaryPath = this.#writeTemporary(offset)
+      yield () => syncedFile(this.#disk, temporaryPath)
+      if (resetCount !== this.#resetCount || offset <= this.#storedOffset) {
+        if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
       } else {
-        this.#disk.rename(temporary, `${this.#directory}/${LOG_START_FILE}`)
-        this.#stored = offset
+        this.#disk.rename(temporaryPath, `${this.#directory}/${LOG_START_FILE}`)
+        this.#storedOffset = offset
       }
     }
     if (resetCount !== this.#resetCount) return
-    const stored = this.#stored
+    const storedOffset = this.#storedOffset
     yield () => syncedDirectory(this.#disk, this.#directory)
-    if (resetCount === this.#resetCount) this.#durable = Math.max(this.#durable, stored)
+    if (resetCount === this.#resetCount) this.#durableOffset = Math.max(this.#durableOffset, storedOffset)
   }
 
   /** The blocking version of `store`. Throws DiskError. */
   storeNow(offset: number): void {
-    if (offset > this.#durable) this.#write(Math.max(offset, this.#stored))
+    if (offset > this.#durableOffset) this.#write(Math.max(offset, this.#storedOffset))
   }
 
   /** Raises the log start offset. Durable when it returns. After a DiskError, nothing has changed. */
@@ -92,7 +92,7 @@ export class LogStart {
     this.#offset = offset
   }
 
-  /** Writes the second file, which recovery falls back on. Durable when it returns. Throws DiskError. */
+  /** Durably writes a backup copy of the log start offset file, which recovery falls back on. Throws DiskError. */
   saveCopy(): void {
     writeCheckpoint(this.#disk, `${this.#directory}/${LOG_START_COPY}`, [String(this.#offset)])
   }
@@ -100,9 +100,9 @@ export class LogStart {
   /** Sets the offset, higher or lower, after a truncation. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
     this.abandon()
-    const copy = `${this.#directory}/${LOG_START_COPY}`
-    if (offset < this.#offset && this.#disk.exists(copy)) this.#disk.unlink(copy)
-    if (offset < this.#stored || offset > this.#durable) this.#write(offset)
+    const copyPath = `${this.#directory}/${LOG_START_COPY}`
+    if (offset < this.#offset && this.#disk.exists(copyPath)) this.#disk.unlink(copyPath)
+    if (offset < this.#storedOffset || offset > this.#durableOffset) this.#write(offset)
     this.#offset = offset
   }
 
@@ -119,7 +119,7 @@ export class LogStart {
 
   #write(offset: number): void {
     writeLogStart(this.#disk, this.#directory, offset)
-    this.#stored = offset
-    this.#durable = offset
+    this.#storedOffset = offset
+    this.#durableOffset = offset
   }
 }

@@ -29,10 +29,10 @@ export class LogTail {
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly #onFatal: (error: DiskError) => void
-  readonly #makeRoom: () => boolean
+  readonly #releaseReserve: () => boolean
   readonly #layout: LogLayout
   readonly #rollPolicy: RollPolicy
-  readonly #unsynced = new UnsyncedWrites()
+  readonly #unsyncedWrites = new UnsyncedWrites()
   readonly #writeParts: Uint8Array[] = [Buffer.alloc(0)]
   #config: LogConfig
   #endOffset: number
@@ -44,7 +44,7 @@ export class LogTail {
     this.#clock = options.clock
     this.#probe = options.probe
     this.#onFatal = options.onFatal
-    this.#makeRoom = options.makeRoom ?? (() => false)
+    this.#releaseReserve = options.makeRoom ?? (() => false)
     this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0, options.clock.skips)
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
@@ -89,15 +89,15 @@ export class LogTail {
   // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   append(bytes: Buffer, start: number, end: number, batch: BatchSummary, options: AppendOptions): AppendResult {
     const { origin } = options
-    if (this.#state !== 'open') throw this.#notWritable()
+    if (this.#state !== 'open') throw this.#notWritableError()
     checkBatchSize(end - start, origin, this.#config)
     const isControl = isControlBatch(bytes, start)
     if (batch.producerId >= 0 && !isControl && origin === 'client') {
       const { producers } = this.#layout
-      const duplicateOf = producers.check(batch)
-      if (duplicateOf >= 0) {
-        const found = result('duplicate', duplicateOf, batch)
-        return producers.isCached(batch) ? found : { ...found, baseOffset: -1 }
+      const originalLastOffset = producers.check(batch)
+      if (originalLastOffset >= 0) {
+        const duplicateResult = appendResult('duplicate', originalLastOffset, batch)
+        return producers.isCached(batch) ? duplicateResult : { ...duplicateResult, baseOffset: -1 }
       }
     }
     if (batch.isTransactional && !isControl && options.admission !== undefined) {
@@ -124,32 +124,32 @@ export class LogTail {
     if (marker !== null) this.#applyMarker(marker, nowMs)
     else if (batch.producerId >= 0 && !isControl) this.#layout.producers.apply(batch, lastOffset, nowMs)
     this.flusher.wrote(writtenMs)
-    if (this.#unsynced.add(batch.recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.add(batch.recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
     this.#probe.appended(batch.recordCount, end - start, writtenMs - startedMs)
-    return result('appended', lastOffset, batch)
+    return appendResult('appended', lastOffset, batch)
   }
 
   /** Implements `Log.appendAsFollower`. */
   appendAsFollower(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
-    if (this.#state !== 'open') throw this.#notWritable()
-    const first = new StoredBatch()
-    const own = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
-    const rest = restOfFiller(bytes, own)
-    if (rest !== null) this.#appendRun(rest, 0, rest.length, onMarker)
-    for (let at = rest === null ? 0 : HEADER_BYTES; at < bytes.length; ) {
+    if (this.#state !== 'open') throw this.#notWritableError()
+    const firstBatch = new StoredBatch()
+    const fillerLimits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
+    const remainingFiller = restOfFiller(bytes, fillerLimits)
+    if (remainingFiller !== null) this.#appendRun(remainingFiller, 0, remainingFiller.length, onMarker)
+    for (let position = remainingFiller === null ? 0 : HEADER_BYTES; position < bytes.length; ) {
       const { active, epochs } = this.#layout
       const bytesMax = this.#config.segmentBytes - active.sizeBytes
       const offsetMax = active.baseOffset + MAX_RELATIVE_OFFSET
       const { latestEpoch } = epochs
       const limits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch, bytesMax, offsetMax }
-      const end = runEnd(bytes, at, first, limits)
-      const { baseOffset } = first
+      const end = runEnd(bytes, position, firstBatch, limits)
+      const { baseOffset } = firstBatch
       while (this.#endOffset < baseOffset) {
-        const filler = fillerFor(this.#endOffset, baseOffset, first.leaderEpoch)
+        const filler = fillerFor(this.#endOffset, baseOffset, firstBatch.leaderEpoch)
         this.#appendRun(filler, 0, filler.length, onMarker)
       }
-      this.#appendRun(bytes, at, end, onMarker)
-      at = end
+      this.#appendRun(bytes, position, end, onMarker)
+      position = end
     }
   }
 
@@ -164,10 +164,10 @@ export class LogTail {
     this.#layout.active.lastAppendMs = -1
     const writtenMs = this.#clock.monotonicMs()
     let recordCount = 0
-    for (let at = start; at < end; at += batch.sizeBytes) {
-      batch.read(bytes, at)
+    for (let position = start; position < end; position += batch.sizeBytes) {
+      batch.read(bytes, position)
       this.#layout.epochs.recordBatch(batch.leaderEpoch, batch.baseOffset)
-      const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, at, batch) : null
+      const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, position, batch) : null
       if (marker !== null)
         onMarker(this.#layout.producers.get(batch.producerId)?.txnFirstOffset ?? -1, batch.baseOffset)
       this.#publish(batch, batch.lastOffset, batch.sizeBytes)
@@ -176,7 +176,7 @@ export class LogTail {
       recordCount += batch.recordCount
     }
     this.flusher.wrote(writtenMs)
-    if (this.#unsynced.add(recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.add(recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
     this.#probe.appended(recordCount, end - start, writtenMs - startedMs)
   }
 
@@ -190,18 +190,18 @@ export class LogTail {
       return true
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#writeFailed(error)
+      this.#handleWriteError(error)
       return this.#tryReleaseReserve(error) && this.reserve(bytes)
     }
   }
 
   /** Requests an fsync if `flush.ms` has elapsed. */
   flushIfDue(nowMs: number): void {
-    if (this.#unsynced.isDue(nowMs, this.#config)) this.requestCountedSync()
+    if (this.#unsyncedWrites.isDue(nowMs, this.#config)) this.requestCountedSync()
   }
 
   requestCountedSync(): void {
-    this.#unsynced.reset()
+    this.#unsyncedWrites.reset()
     this.flusher.request('limit')
   }
 
@@ -274,7 +274,7 @@ export class LogTail {
     try {
       this.#layout.active.write(this.#writeParts)
     } catch (error) {
-      const appendError = this.#writeFailed(error)
+      const appendError = this.#handleWriteError(error)
       if (origin === 'client' || !this.#tryReleaseReserve(error)) throw appendError
       this.#write(bytes, start, end, 'client')
     }
@@ -282,11 +282,11 @@ export class LogTail {
 
   /** Frees the reserved space after a disk-full error, and returns whether it did. Never used for producers' writes. */
   #tryReleaseReserve(error: unknown): boolean {
-    return isDiskFull(error) && this.#makeRoom()
+    return isDiskFull(error) && this.#releaseReserve()
   }
 
   /** A lack of space or descriptors rejects only this batch. Any other disk error is fatal to the process. */
-  #writeFailed(error: unknown): Error {
+  #handleWriteError(error: unknown): Error {
     if (!(error instanceof DiskError)) return error as Error
     const { active } = this.#layout
     if (!isResourceExhausted(error)) this.fail(error)
@@ -295,7 +295,7 @@ export class LogTail {
     return this.#storageError(error)
   }
 
-  /** The first check after a restart reads the segment. */
+  /** Whether the batch needs a new segment. The first call after a restart reads the segment, and so can fail. */
   #isRollDue(batch: { lastOffsetDelta: number; maxTimestamp: number }, sizeBytes: number, nowMs: number): boolean {
     try {
       return this.#rollPolicy.isDueBefore(this.#layout.active, batch, sizeBytes, nowMs)
@@ -311,8 +311,8 @@ export class LogTail {
   }
 
   #applyMarker(marker: TransactionMarker, nowMs: number): void {
-    const aborted = this.#layout.producers.applyMarker(marker, this.#endOffset - 1, nowMs)
-    if (aborted !== null) this.#layout.active.addAborted(aborted)
+    const abortedTransaction = this.#layout.producers.applyMarker(marker, this.#endOffset - 1, nowMs)
+    if (abortedTransaction !== null) this.#layout.active.addAborted(abortedTransaction)
   }
 
   #beforeAppend(change: () => void, origin: AppendOrigin): void {
@@ -332,7 +332,7 @@ export class LogTail {
     this.#onFatal(error)
   }
 
-  #notWritable(): AppendError {
+  #notWritableError(): AppendError {
     return new AppendError('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
   }
 }
@@ -344,14 +344,14 @@ function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConf
     const message = `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxMessageBytes})`
     throw new AppendError('MESSAGE_TOO_LARGE', message)
   }
-  // Raft limits its entries itself, and cannot take back one that it has proposed.
+  // Raft batches are exempt: Raft limits their size itself, and cannot withdraw a proposed entry.
   if (sizeBytes > segmentBytes && origin !== 'raft') {
     const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
     throw new AppendError('RECORD_LIST_TOO_LARGE', message)
   }
 }
 
-function result(kind: AppendResult['kind'], lastOffset: number, batch: BatchSummary): AppendResult {
+function appendResult(kind: AppendResult['kind'], lastOffset: number, batch: BatchSummary): AppendResult {
   const { logAppendTimeMs } = batch
   return { kind, baseOffset: lastOffset - batch.lastOffsetDelta, lastOffset, logAppendTimeMs }
 }

@@ -49,7 +49,7 @@ export class Log {
    * only: a log that lost its tail in an earlier crash and was then opened and closed cleanly is verified.
    */
   readonly isEndVerified: boolean
-  /** At open, a segment was not the file that compaction had written, or records had been lost before. */
+  /** Whether `open` found lost records, or a segment that differs from the file that compaction wrote. */
   readonly mayHaveRestoredSegments: boolean
   readonly #clock: Clock
   readonly #probe: LogProbe
@@ -57,7 +57,7 @@ export class Log {
   readonly #tail: LogTail
   readonly #flusher: Flusher
   readonly #reader: LogReader
-  readonly #purged: PurgedOffset
+  readonly #purgedOffset: PurgedOffset
   /** Counts truncations, so that a compaction round that began before one cannot restore truncated records. */
   #generation = 0
   readonly #onTruncationFailed: LogOptions['onTruncationFailed']
@@ -73,8 +73,8 @@ export class Log {
   }
 
   /**
-   * Opens the files of this closed log again, or a complete copy of them, with the state that only memory had. Throws
-   * as `open` does, also if the files do not have the same offsets. A prepared deletion takes effect.
+   * Reopens this closed log's files, or a complete copy of them, and carries over its in-memory state. A prepared
+   * deletion takes effect. Throws as `open` does, and also if the start or end offset has changed.
    */
   reopen(options: LogOptions): Log {
     const { recoveryPoint, logStartOffset, logEndOffset } = this
@@ -90,7 +90,7 @@ export class Log {
     return log
   }
 
-  private constructor(options: LogOptions, previous?: Log) {
+  private constructor(options: LogOptions, previousLog?: Log) {
     const { config, disk, directory, probe } = options
     const openedMs = options.clock.monotonicMs()
     const lowerRecoveryPoint = options.lowerRecoveryPoint ?? (() => {})
@@ -102,7 +102,7 @@ export class Log {
       onIndexRebuilt: (path: string, fault: IndexFault) => probe.indexRebuilt(path, fault),
       onSyncNeeded: () => this.#tail.syncForEviction()
     }
-    const recovered = recoverLog({
+    const recoveredLog = recoverLog({
       ...options,
       context,
       lowerRecoveryPoint,
@@ -114,18 +114,19 @@ export class Log {
     })
     this.directory = directory
     const isAfterCleanStop = options.cleanStart && options.checkedMs === undefined
-    const endsAtCheckpoint = recovered.segments.at(-1)?.endOffset === options.recoveryPoint
-    this.isEndVerified = previous?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched)
-    this.mayHaveRestoredSegments = recovered.mayHaveRestoredSegments ?? false
+    const endsAtCheckpoint = recoveredLog.segments.at(-1)?.endOffset === options.recoveryPoint
+    this.isEndVerified =
+      previousLog?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recoveredLog.isTailUntouched)
+    this.mayHaveRestoredSegments = recoveredLog.mayHaveRestoredSegments ?? false
     this.#clock = options.clock
     this.#probe = probe
     this.#onTruncationFailed = options.onTruncationFailed
     const expirationMs = () => this.config.producerIdExpirationMs
-    this.#layout = new LogLayout(context, recovered, { clock: options.clock, lowerRecoveryPoint, expirationMs })
+    this.#layout = new LogLayout(context, recoveredLog, { clock: options.clock, lowerRecoveryPoint, expirationMs })
     this.#reader = new LogReader(this.#layout.segments, options)
-    this.#tail = new LogTail(options, this.#layout, recovered.durableEndOffset)
+    this.#tail = new LogTail(options, this.#layout, recoveredLog.durableEndOffset)
     this.#flusher = this.#tail.flusher
-    this.#purged = new PurgedOffset(disk, directory)
+    this.#purgedOffset = new PurgedOffset(disk, directory)
     probe.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
   }
 
@@ -143,7 +144,7 @@ export class Log {
     return this.#flusher.durableEndOffset
   }
 
-  /** The recovery point to checkpoint. It does not pass an unsaved leader epoch, so crash recovery finds that again. */
+  /** The recovery point to checkpoint. It stops at the first unsaved leader epoch, so that recovery rescans it. */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
   }
@@ -280,7 +281,7 @@ export class Log {
     this.#layout.checkTruncation(offset + 1)
   }
 
-  /** The next read of each batch compares its checksum, however recently it was written or checked. */
+  /** Forces CRC verification at the next read of each batch, even if it was recently written or verified. */
   distrust(): void {
     this.#reader.distrust()
   }
@@ -353,7 +354,7 @@ export class Log {
     return this.#reader.attempt(() => this.#layout.undecidedAt(offset, this.#clock.wallMs()))
   }
 
-  /** OffsetForLeaderEpoch: where the records of `epoch` end; (−1, −1) when it is newer than all or nothing is known. */
+  /** The end offset of `epoch`, for OffsetForLeaderEpoch. (−1, −1) if `epoch` is too new or no epoch is known. */
   endOffsetForEpoch(epoch: number): EpochEnd {
     return this.#layout.epochs.endOffsetFor(epoch, this.logEndOffset)
   }
@@ -363,7 +364,7 @@ export class Log {
     return this.#layout.epochs.epochOf(offset)
   }
 
-  /** Start of leadership: `epoch` begins at the log end. Durable when it returns. */
+  /** Durably records that `epoch` starts at the log end offset. Call it on becoming the leader. */
   assignEpoch(epoch: number): void {
     this.#tail.guarded(() => this.#layout.epochs.assign(epoch, this.logEndOffset))
   }
@@ -391,7 +392,7 @@ export class Log {
     })
   }
 
-  /** Drops all records; the next one gets `offset`. For a follower that is behind its leader's log start. */
+  /** Deletes all records and restarts the log at `offset`, for a follower behind its leader's log start offset. */
   restartAt(offset: number): void {
     this.#truncate(() => this.#layout.restartAt(offset, this.#clock.wallMs()))
   }
@@ -403,7 +404,7 @@ export class Log {
     this.#tail.withReserve(() => this.#layout.moveLogStart(offset))
   }
 
-  /** Stores the log start a second time, so that it survives the loss of its file. Skipped on a full disk. */
+  /** Writes a backup copy of the log start offset file, in case the original is lost. Skipped on a full disk. */
   copyLogStart(): void {
     try {
       this.#tail.guarded(() => this.#layout.copyLogStart())
@@ -445,12 +446,12 @@ export class Log {
   }
 
   /**
-   * For a tiered log, which uploads only closed segments: rolls the active one if all of it exceeds the total
-   * retention, or the `local` one and it is worth an upload.
+   * Rolls a tiered log's active segment, because only inactive segments are uploaded. It rolls if all its records
+   * exceed the total retention, or if they exceed the local retention and `isWorthUploading` is true.
    */
-  rollIfExpired(nowMs: number, highWatermark: number, local: RetentionLimits): void {
+  rollIfExpired(nowMs: number, highWatermark: number, localLimits: RetentionLimits): void {
     if (!this.#tail.isOpen) return
-    const limits = isWorthUploading(this.activeSegment, nowMs, this.#clock.skips) ? local : this.config
+    const limits = isWorthUploading(this.activeSegment, nowMs, this.#clock.skips) ? localLimits : this.config
     if (this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
     this.#tail.withReserve(() => this.#tail.roll(nowMs))
   }
@@ -477,12 +478,12 @@ export class Log {
 
   /** The offset below which tombstones and markers may be purged, or null if its file is corrupt. Throws DiskError. */
   get purgedOffset(): number | null {
-    return this.#purged.get()
+    return this.#purgedOffset.get()
   }
 
   /** Call before tombstones or markers below `offset` are purged. Durable when it returns. Throws DiskError. */
   setPurgedOffset(offset: number): void {
-    if (offset !== this.purgedOffset) this.#tail.withReserve(() => this.#purged.set(offset))
+    if (offset !== this.purgedOffset) this.#tail.withReserve(() => this.#purgedOffset.set(offset))
   }
 
   /** Expires idle producers (`producer.id.expiration.ms`), and returns their number. */
@@ -554,7 +555,7 @@ export class Log {
     return countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs, skips: this.#clock.skips })
   }
 
-  /** After an error the log is either unchanged or closed: only recovery can tell what partly changed files hold. */
+  /** Runs a truncation. If it fails partway, the log is closed, because only recovery can determine its contents. */
   #truncate(change: () => void): void {
     if (this.#truncationError !== null) throw this.#truncationError
     try {

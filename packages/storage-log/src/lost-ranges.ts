@@ -10,8 +10,9 @@ export interface LostRange {
 }
 
 /**
- * The evidence of a loss does not last: checkpoints are lowered, offsets are reused, and compaction merges the segments
- * around a hole. This file does. Checkpoint format, one line "fromOffset untilOffset" per range.
+ * Persists lost offset ranges, because other evidence of a loss disappears: checkpoints are lowered, offsets are
+ * reused, and compaction merges the segments around a hole. The file has checkpoint format, with one line "fromOffset
+ * untilOffset" per range.
  */
 export class LostRanges {
   readonly path: string
@@ -22,7 +23,7 @@ export class LostRanges {
   #ranges: readonly LostRange[]
   #isSaved = true
 
-  /** `names`: the directory's listing. Throws DiskError. */
+  /** Loads the ranges. `names` lists the files in `directory`. Throws DiskError. */
   constructor(disk: Disk, directory: string, { names, isStored }: { names: readonly string[]; isStored: boolean }) {
     this.#isStored = isStored
     this.#disk = disk
@@ -42,18 +43,18 @@ export class LostRanges {
   add({ fromOffset, untilOffset }: LostRange): void {
     if (fromOffset >= untilOffset) return
     if (this.#ranges.some(range => range.fromOffset <= fromOffset && untilOffset <= range.untilOffset)) return
-    const before = this.#ranges.filter(range => range.untilOffset < fromOffset)
-    const after = this.#ranges.filter(range => range.fromOffset > untilOffset)
-    const touching = this.#ranges.slice(before.length, this.#ranges.length - after.length)
-    const merged = {
-      fromOffset: Math.min(fromOffset, touching[0]?.fromOffset ?? fromOffset),
-      untilOffset: Math.max(untilOffset, touching.at(-1)?.untilOffset ?? untilOffset)
+    const earlierRanges = this.#ranges.filter(range => range.untilOffset < fromOffset)
+    const laterRanges = this.#ranges.filter(range => range.fromOffset > untilOffset)
+    const rangesToMerge = this.#ranges.slice(earlierRanges.length, this.#ranges.length - laterRanges.length)
+    const mergedRange = {
+      fromOffset: Math.min(fromOffset, rangesToMerge[0]?.fromOffset ?? fromOffset),
+      untilOffset: Math.max(untilOffset, rangesToMerge.at(-1)?.untilOffset ?? untilOffset)
     }
-    this.#ranges = [...before, merged, ...after]
+    this.#ranges = [...earlierRanges, mergedRange, ...laterRanges]
     this.#isSaved = false
   }
 
-  /** Records below `logStartOffset` were deleted on purpose. In memory only: the next open does the same. */
+  /** Drops the lost offsets below `logStartOffset`. The file is not updated, because the next open repeats this. */
   truncateFromStart(logStartOffset: number): void {
     this.#ranges = this.#ranges
       .filter(range => range.untilOffset > logStartOffset)

@@ -1,4 +1,4 @@
-// Compares the checksums of batches that have been on the disk for a while, when they are read and in the background.
+// Verifies the CRCs of batches that were not written recently, both on reads and in the background.
 import { type Clock, crc32c, type DiskFile } from '@streambus/base'
 import { CRC_START, HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
@@ -10,7 +10,7 @@ import { StoredBatch } from './segment/stored-batch.ts'
 /** The size of one read. */
 const CHUNK_BYTES = 256 * 1024
 /** How long a verification stays valid. Bit rot can corrupt a batch later. */
-const TRUSTED_MS = 3_600_000
+const VERIFICATION_TTL_MS = 3_600_000
 
 /** Called for corrupt or unreadable records. Returns true to withhold them from the reader. */
 export type CorruptionListener = (error: Error, endOffset: number) => boolean
@@ -39,8 +39,8 @@ export class ReadVerifier {
   readonly #pool: ReadBufferPool
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** The verified range of each segment. A segment without an entry was written recently, and is trusted. */
-  #checked = new WeakMap<Segment, VerifiedRange>()
-  #sinceMs = Number.NEGATIVE_INFINITY
+  #verifiedRanges = new WeakMap<Segment, VerifiedRange>()
+  #periodStartMs = Number.NEGATIVE_INFINITY
 
   constructor(segments: SegmentList, pool: ReadBufferPool, clock: Pick<Clock, 'monotonicMs'>) {
     this.#segments = segments
@@ -51,33 +51,41 @@ export class ReadVerifier {
 
   /** Marks all batches as unverified. */
   distrust(): void {
-    this.#sinceMs = Number.NEGATIVE_INFINITY
+    this.#periodStartMs = Number.NEGATIVE_INFINITY
   }
 
   #expireIfDue(): void {
     const nowMs = this.#clock.monotonicMs()
-    if (nowMs - this.#sinceMs <= TRUSTED_MS) return
-    this.#sinceMs = nowMs
-    const found = this.#segments.all.map(segment => [segment, { initialBytes: segment.sizeBytes, from: 0, until: 0 }])
-    this.#checked = new WeakMap(found as [Segment, VerifiedRange][])
+    if (nowMs - this.#periodStartMs <= VERIFICATION_TTL_MS) return
+    this.#periodStartMs = nowMs
+    const initialRanges = this.#segments.all.map(segment => [
+      segment,
+      { initialBytes: segment.sizeBytes, from: 0, until: 0 }
+    ])
+    this.#verifiedRanges = new WeakMap(initialRanges as [Segment, VerifiedRange][])
   }
 
   /** Verifies whole batches in `segment`. Returns null if they are intact. Throws DiskError. */
   findCorruption(segment: Segment, position: number, end: number): LogCorrupt | null {
     this.#expireIfDue()
-    const checked = this.#checked.get(segment)
-    if (checked === undefined || position >= checked.initialBytes) return null
-    const isNext = position >= checked.from && position <= checked.until
-    if (isNext && Math.min(end, checked.initialBytes) <= checked.until) return null
+    const verifiedRange = this.#verifiedRanges.get(segment)
+    if (verifiedRange === undefined || position >= verifiedRange.initialBytes) return null
+    const isContiguous = position >= verifiedRange.from && position <= verifiedRange.until
+    if (isContiguous && Math.min(end, verifiedRange.initialBytes) <= verifiedRange.until) return null
     const before = { endOffset: -1, leaderEpoch: -1 }
-    const { position: at, reason } = this.#scan(segment, { from: position, until: end, bytesMax: end, before })
-    if (reason !== null) return corruptionError(segment, at, reason)
-    // Only the next batch shows that the base offset of the last one is too high.
-    const next = segment.scanNear(end)
-    if (next.next() === 'batch' && next.batch.baseOffset < before.endOffset)
+    const { position: corruptPosition, reason } = this.#scan(segment, {
+      from: position,
+      until: end,
+      bytesMax: end,
+      before
+    })
+    if (reason !== null) return corruptionError(segment, corruptPosition, reason)
+    // If the last batch's base offset is too high, only an overlap with the following batch reveals it.
+    const scanner = segment.scanNear(end)
+    if (scanner.next() === 'batch' && scanner.batch.baseOffset < before.endOffset)
       return corruptionError(segment, end, 'the offsets of two batches overlap')
-    if (!isNext) checked.from = position
-    checked.until = isNext ? Math.max(checked.until, end) : end
+    if (!isContiguous) verifiedRange.from = position
+    verifiedRange.until = isContiguous ? Math.max(verifiedRange.until, end) : end
     return null
   }
 
@@ -92,11 +100,17 @@ export class ReadVerifier {
       let isRescan = false
       // Retention, compaction and truncation may change the segments between steps.
       while (position < segment.sizeBytes && this.#segments.all.includes(segment)) {
-        const scanned = this.#scan(segment, { from: position, until: segment.sizeBytes, bytesMax: stepBytes, before })
-        if (scanned.reason !== null && isRescan) throw corruptionError(segment, scanned.position, scanned.reason)
-        yield scanned.position - position
-        position = scanned.position
-        if (scanned.reason === null) continue
+        const scanResult = this.#scan(segment, {
+          from: position,
+          until: segment.sizeBytes,
+          bytesMax: stepBytes,
+          before
+        })
+        if (scanResult.reason !== null && isRescan)
+          throw corruptionError(segment, scanResult.position, scanResult.reason)
+        yield scanResult.position - position
+        position = scanResult.position
+        if (scanResult.reason === null) continue
         // A truncation may have moved the batch boundaries, so rescan the segment before reporting corruption.
         isRescan = true
         position = 0
@@ -105,7 +119,7 @@ export class ReadVerifier {
     }
   }
 
-  #scan(segment: Segment, range: Range): ScanResult {
+  #scan(segment: Segment, range: ScanRange): ScanResult {
     const bytes = this.#pool.take(
       Math.min(CHUNK_BYTES, range.until - range.from, Math.max(range.bytesMax, HEADER_BYTES))
     )
@@ -123,7 +137,7 @@ function corruptionError({ path }: Segment, position: number, reason: string): L
   return new LogCorrupt({ path, position, reason, quarantined: null })
 }
 
-interface Range {
+interface ScanRange {
   readonly from: number
   /** The end position, which must be a batch boundary. */
   readonly until: number
@@ -133,7 +147,7 @@ interface Range {
   readonly before: { endOffset: number; leaderEpoch: number }
 }
 
-function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: Range, offsetMax: number): ScanResult {
+function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: ScanRange, offsetMax: number): ScanResult {
   const batch = new StoredBatch()
   let position = from
   while (position < until && position - from < bytesMax) {
@@ -151,24 +165,24 @@ function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: Rang
   return { position, reason: null }
 }
 
-/** The part of a file that is in memory. */
+/** Reads a file in chunks through one buffer. */
 class ChunkReader {
   readonly bytes: Buffer
   start = 0
   readonly #file: DiskFile
-  readonly #until: number
+  readonly #endPosition: number
   #end = 0
 
   constructor(file: DiskFile, bytes: Buffer, until: number) {
     this.#file = file
     this.bytes = bytes
-    this.#until = until
+    this.#endPosition = until
   }
 
   /** Loads `count` bytes at `position` unless they are buffered. Returns false if the file is too short. */
   has(position: number, count: number): boolean {
     if (position >= this.start && position + count <= this.#end) return true
-    const target = this.bytes.subarray(0, Math.min(this.bytes.length, this.#until - position))
+    const target = this.bytes.subarray(0, Math.min(this.bytes.length, this.#endPosition - position))
     this.start = position
     this.#end = position + this.#file.read(target, position)
     return position + count <= this.#end
@@ -177,11 +191,11 @@ class ChunkReader {
   /** The CRC-32C of the bytes [from, end), or −1 if the file is too short. */
   crcOf(from: number, end: number): number {
     let crc = 0
-    for (let at = from; at < end; ) {
-      if (!this.has(at, 1)) return -1
+    for (let position = from; position < end; ) {
+      if (!this.has(position, 1)) return -1
       const partEnd = Math.min(end, this.#end)
-      crc = crc32c(this.bytes.subarray(at - this.start, partEnd - this.start), crc)
-      at = partEnd
+      crc = crc32c(this.bytes.subarray(position - this.start, partEnd - this.start), crc)
+      position = partEnd
     }
     return crc
   }

@@ -3,10 +3,10 @@ import { skippedMs, type TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 
 /** A segment spans this fraction of the retention limit. Only whole segments are deleted, so this bounds the excess. */
-const SEGMENT_SHARE = 1 / 4
+const SEGMENT_RETENTION_FRACTION = 1 / 4
 /**
- * The smallest segment limits derived from retention. It runs only every few minutes, and each roll costs files and
- * fsyncs.
+ * Lower bounds for the segment limits derived from retention. Retention runs only every few minutes, and each roll
+ * costs files and fsyncs.
  */
 const SEGMENT_MS_MIN = 60_000
 const SEGMENT_BYTES_MIN = 1024 * 1024
@@ -15,13 +15,13 @@ const SEGMENT_BYTES_MIN = 1024 * 1024
  */
 const DELETED_BYTES_MIN = 1024 * 1024
 /** Limits the segments examined per call, because finding a segment's age may need a disk read. */
-const EXPIRED_MAX = 100
-/** Each segment of a tiered log costs a PUT and metadata, so local retention waits this long for 1 MiB. */
+const SEGMENTS_PER_CHECK_MAX = 100
+/** Local retention rolls a tiered segment below 1 MiB only at this age, as each upload costs a PUT and metadata. */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
 
 export type RetentionLimits = Pick<LogConfig, 'retentionBytes' | 'retentionMs'>
 
-/** The shorter of two retention limits. A negative one does not apply; −1: neither does. */
+/** The lower of two retention limits. A negative limit means unlimited. Returns −1 if both are unlimited. */
 export function shorterLimit(a: number, b: number): number {
   return a >= 0 && b >= 0 ? Math.min(a, b) : Math.max(a, b, -1)
 }
@@ -52,17 +52,21 @@ export function segmentLimits(
   settings: RetentionSettings
 ): Pick<LogConfig, 'segmentMs' | 'segmentBytes' | 'localSegmentMs'> {
   const { local, deletes, segmentMs, segmentBytes, maxMessageBytes } = settings
-  const msFor = (retentionMs: number): number =>
+  const segmentMsFor = (retentionMs: number): number =>
     retentionMs < 0 || settings.hasOwnSegmentMs === true
       ? segmentMs
-      : Math.min(segmentMs, Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_SHARE)))
+      : Math.min(segmentMs, Math.max(SEGMENT_MS_MIN, Math.floor(retentionMs * SEGMENT_RETENTION_FRACTION)))
   const retentionBytes = local?.retentionBytes ?? (deletes ? settings.retentionBytes : -1)
-  const shareBytes = Math.max(SEGMENT_BYTES_MIN, maxMessageBytes, Math.floor(retentionBytes * SEGMENT_SHARE))
+  const shareBytes = Math.max(
+    SEGMENT_BYTES_MIN,
+    maxMessageBytes,
+    Math.floor(retentionBytes * SEGMENT_RETENTION_FRACTION)
+  )
   const isBytesFixed = retentionBytes < 0 || settings.hasOwnSegmentBytes === true
   return {
-    segmentMs: msFor(deletes ? settings.retentionMs : -1),
+    segmentMs: segmentMsFor(deletes ? settings.retentionMs : -1),
     segmentBytes: isBytesFixed ? segmentBytes : Math.min(segmentBytes, shareBytes),
-    ...(local !== undefined && { localSegmentMs: msFor(local.retentionMs) })
+    ...(local !== undefined && { localSegmentMs: segmentMsFor(local.retentionMs) })
   }
 }
 
@@ -109,7 +113,7 @@ export interface RetentionInput {
   readonly segments: readonly RetainedSegment[]
   readonly config: RetentionLimits
   readonly logStartOffset: number
-  /** Records at or above it are not deleted: the smaller of the durable end and the high watermark. */
+  /** The lower of the durable end offset and the high watermark. Records at or above it are not deleted. */
   readonly deletableEndOffset: number
   readonly nowMs: number
   readonly skips?: TimeSkips
@@ -124,7 +128,7 @@ export function countExpired(input: RetentionInput): number {
   const { segments, config } = input
   let excessBytes = config.retentionBytes < 0 ? 0 : totalBytes(segments) - config.retentionBytes
   let count = 0
-  for (const segment of segments.slice(0, EXPIRED_MAX)) {
+  for (const segment of segments.slice(0, SEGMENTS_PER_CHECK_MAX)) {
     const isActive = count === segments.length - 1
     const isEmptyActive = isActive && segment.sizeBytes === 0
     if (isEmptyActive || segment.endOffset > input.deletableEndOffset) break
@@ -141,8 +145,11 @@ export function countExpired(input: RetentionInput): number {
 
 function isTooOld(segment: RetainedSegment, input: RetentionInput): boolean {
   if (input.config.retentionMs < 0) return false
-  const newest = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.writtenMs
-  return input.nowMs - newest + skippedSinceAppend(input.skips, segment.lastAppendMs, newest) > input.config.retentionMs
+  const newestTimestampMs = segment.maxTimestampMs >= 0 ? segment.maxTimestampMs : segment.writtenMs
+  return (
+    input.nowMs - newestTimestampMs + skippedSinceAppend(input.skips, segment.lastAppendMs, newestTimestampMs) >
+    input.config.retentionMs
+  )
 }
 
 function totalBytes(segments: readonly RetainedSegment[]): number {

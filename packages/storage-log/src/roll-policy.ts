@@ -46,8 +46,8 @@ export class RollPolicy {
   isRollTimeElapsed(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false
     const { firstTimestampMs, firstAppendMs, createdMs } = active
-    const usesRecords = firstTimestampMs >= 0 && timestampMs >= 0
-    const ageMs = usesRecords ? timestampMs - firstTimestampMs : nowMs - createdMs
+    const usesRecordTimestamps = firstTimestampMs >= 0 && timestampMs >= 0
+    const ageMs = usesRecordTimestamps ? timestampMs - firstTimestampMs : nowMs - createdMs
     const skippedMs = skippedSinceAppend(
       this.#skips,
       firstAppendMs,

@@ -1,4 +1,4 @@
-// `advanceTime`: makes everything that the brokers have stored older, and waits until they have acted on it.
+// `advanceTime`: ages the brokers' stored data, and waits for retention, compaction and expiry.
 
 import { inspect } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
@@ -13,11 +13,11 @@ import type { Rig } from './rig/rig.ts'
  * The fractions of the duration at which the brokers run retention and expiry. One expiry starts the next (a segment
  * rolls, is compacted, and then its tombstones age), so a single step would leave such a chain unfinished.
  */
-const STEPS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
+const STEP_FRACTIONS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
 /** The timeout is longer than the failover of a paused broker. */
-const WAIT = { timeoutMs: 30_000, intervalMs: 2 }
+const POLL_OPTIONS = { timeoutMs: 30_000, intervalMs: 2 }
 
-/** Concurrent calls run sequentially. */
+/** Advances broker time by `duration`. Concurrent calls run sequentially. */
 export async function advanceTime(rig: Rig, duration: string | number): Promise<void> {
   const durationMs = millisecondsOf(duration)
   await runSerially(rig, () => advance(rig, durationMs))
@@ -31,88 +31,89 @@ export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Pro
   await agent.saveTimeSkips()
 }
 
-/** For `reset()`: a later record with an old timestamp must not age by the skips of an earlier test. */
+/** Clears the time skips for `reset()`, so that they do not age a later test's records that have old timestamps. */
 export function forgetSkippedTime(rig: Rig): Promise<void> {
   return runSerially(rig, async () => {
     rig.state.timeSkips.length = 0
-    await onAll(rig, agent => agent.forgetTimeSkips())
+    await callAllAgents(rig, agent => agent.forgetTimeSkips())
   })
 }
 
 function runSerially(rig: Rig, work: () => Promise<void>): Promise<void> {
-  const done = rig.advancing.then(work)
-  rig.advancing = done.catch(() => {})
-  return done
+  const completion = rig.advancing.then(work)
+  rig.advancing = completion.catch(() => {})
+  return completion
 }
 
 function millisecondsOf(duration: unknown): number {
   const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
   if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms > 0) return ms
-  const expected = "a positive duration such as '90s', '2h30m', '7 days' or 'P1D', or a whole number of milliseconds"
-  throw new RangeError(`advanceTime got ${inspect(duration)}; expected ${expected}`)
+  const expectedFormat =
+    "a positive duration such as '90s', '2h30m', '7 days' or 'P1D', or a whole number of milliseconds"
+  throw new RangeError(`advanceTime got ${inspect(duration)}; expected ${expectedFormat}`)
 }
 
 async function advance(rig: Rig, durationMs: number): Promise<void> {
   const { timeSkips } = rig.state
-  /** How many skips each agent has. One that restarts meanwhile is a new agent. */
-  const sent = new Map<AgentCommands, number>()
+  /** The number of time skips sent to each agent. A restarted broker has a new agent, which starts at 0. */
+  const sentSkipCounts = new Map<AgentCommands, number>()
   const sendSkips = (agent: AgentCommands): Promise<void> => {
-    const skips = timeSkips.slice(sent.get(agent) ?? 0)
-    sent.set(agent, timeSkips.length)
+    const skips = timeSkips.slice(sentSkipCounts.get(agent) ?? 0)
+    sentSkipCounts.set(agent, timeSkips.length)
     return agent.addTimeSkips(skips)
   }
   await untilReplicated(rig)
   let doneMs = 0
-  for (const untilMs of new Set(STEPS.map(share => Math.ceil(durationMs * share)))) {
+  for (const untilMs of new Set(STEP_FRACTIONS.map(share => Math.ceil(durationMs * share)))) {
     const atMs = await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1)
     timeSkips.push({ atMs, durationMs: untilMs - doneMs })
     doneMs = untilMs
-    await onAll(rig, sendSkips)
-    await until(() => onAll(rig, agent => agent.expireCoordinatorState()))
+    await callAllAgents(rig, sendSkips)
+    await waitUntilDone(() => callAllAgents(rig, agent => agent.expireCoordinatorState()))
     await untilReplicated(rig)
-    await onAll(rig, agent => agent.expireLogs())
+    await callAllAgents(rig, agent => agent.expireLogs())
   }
-  await onAll(rig, agent => agent.saveTimeSkips())
+  await callAllAgents(rig, agent => agent.saveTimeSkips())
 }
 
-/** Waits until the wall clock has left a millisecond after `afterMs`, and returns it: all later events are newer. */
+/** Picks a timestamp later than `afterMs`, waits until the wall clock has passed it, and returns it. */
 async function endOfMillisecond(afterMs: number): Promise<number> {
   const atMs = Math.max(nodeClock.wallMs(), afterMs + 1)
-  // At least one turn of the event loop, so that heartbeats are served between the steps.
+  // Yield to the event loop at least once, so that heartbeats are served between the steps.
   do await sleep(nodeClock, 1)
   while (nodeClock.wallMs() <= atMs)
   return atMs
 }
 
-/** Retention and compaction stop at a replica's high watermark. Records that arrive meanwhile are not waited for. */
+/** Waits until existing records are replicated, because retention and compaction stop at the high watermark. */
 async function untilReplicated(rig: Rig): Promise<void> {
-  const first = new Map<string, number>()
-  await until(async () => {
-    const ends = new Map<string, number>()
-    for (const led of await onAll(rig, agent => agent.leaderEndOffsets())) {
-      for (const [name, end] of led) {
+  const initialEndOffsets = new Map<string, number>()
+  await waitUntilDone(async () => {
+    const endOffsets = new Map<string, number>()
+    for (const leaderEndOffsets of await callAllAgents(rig, agent => agent.leaderEndOffsets())) {
+      for (const [name, end] of leaderEndOffsets) {
         // A new leader's log can be shorter.
-        first.set(name, Math.min(end, first.get(name) ?? end))
-        ends.set(name, first.get(name) ?? end)
+        initialEndOffsets.set(name, Math.min(end, initialEndOffsets.get(name) ?? end))
+        endOffsets.set(name, initialEndOffsets.get(name) ?? end)
       }
     }
-    return onAll(rig, agent => agent.checkReplicated(ends))
+    return callAllAgents(rig, agent => agent.checkReplicated(endOffsets))
   })
 }
 
-function until(attempt: () => Promise<readonly PendingWork[]>): Promise<void> {
+function waitUntilDone(attempt: () => Promise<readonly PendingWork[]>): Promise<void> {
   return retryWhilePending<void>(
     'advanceTime stopped before the end of its duration, after waiting',
-    WAIT,
+    POLL_OPTIONS,
     async () => {
-      const reason = (await attempt()).find(each => each !== null)
+      const reason = (await attempt()).find(pendingWork => pendingWork !== null)
       return reason === undefined ? undefined : new Pending(reason)
     }
   )
 }
 
-/** A broker that stops during the call is left out. Throws if no broker is running. */
-async function onAll<T>(rig: Rig, call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
+/** Calls every agent, and skips brokers that stop during the call. Throws if no broker is running. */
+async function callAllAgents<T>(rig: Rig, call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
   const { agents } = rig
   if (agents.length === 0) throw new Error('advanceTime needs a running broker')
   const results = await Promise.allSettled(agents.map(call))

@@ -9,7 +9,7 @@ export function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** `owner`: what takes the options, for messages. An undefined value counts as omitted. */
+/** Validates option names and types. `owner` names the caller in errors. An undefined value counts as omitted. */
 export function checkOptions(owner: string, options: unknown, kinds: Readonly<Record<string, OptionKind>>): void {
   if (!isObject(options)) throw new TypeError(`the options of ${owner} must be an object, not ${kindOf(options)}`)
   for (const [name, value] of Object.entries(options)) {
@@ -37,7 +37,7 @@ export function oneOf(...values: readonly string[]): Rule {
 }
 
 export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  // Not by prototype: Jest's sandbox has its own `Object`.
+  // Do not compare prototypes, because Jest's sandbox has its own `Object`.
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
@@ -48,14 +48,14 @@ export function checkArgument(name: string, value: unknown, [isValid, expected]:
 /** Rejects a call such as `waitForRecords(topic, 2, { where })`, whose last argument would be ignored. */
 export async function rejectExtraArguments<T>(
   usage: string,
-  extra: readonly unknown[],
+  extraArguments: readonly unknown[],
   call: () => Promise<T>
 ): Promise<T> {
-  if (extra.some(each => each !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
+  if (extraArguments.some(argument => argument !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
   return call()
 }
 
-/** Undefined fields count as absent. */
+/** Validates each field against its rule. Undefined fields count as absent. */
 export function checkFields(call: string, fields: unknown, rules: Readonly<Record<string, Rule>>): void {
   checkOptions(call, fields, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
   for (const [name, value] of Object.entries(fields as object)) {

@@ -36,7 +36,7 @@ export interface ClusterBroker {
 /** @internal */
 export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): ClusterBroker {
   const { kafka, adminUrl } = urlsOf(node)
-  const spawned = node instanceof ProcessNode ? node : null
+  const processNode = node instanceof ProcessNode ? node : null
   return {
     nodeId,
     bootstrap: kafka.join(','),
@@ -45,25 +45,25 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
       return node.agent
     },
     get pid() {
-      return node.isRunning ? spawned?.pid : undefined
+      return node.isRunning ? processNode?.pid : undefined
     },
     get isRunning() {
-      return node.isRunning && spawned?.isPaused !== true
+      return node.isRunning && processNode?.isPaused !== true
     },
     kill: () => node.kill(),
     stop: () => node.stop(),
     async pause() {
-      if (spawned === null) {
+      if (processNode === null) {
         throw new Error(
           'an in-memory broker shares this process and cannot be paused: start the cluster without `memory`'
         )
       }
-      spawned.pause()
+      processNode.pause()
     },
     async start() {
-      if (spawned?.isPaused !== true) return setup.restart(node)
-      spawned.resume()
-      await untilUnfenced(setup, spawned, nodeId)
+      if (processNode?.isPaused !== true) return setup.restart(node)
+      processNode.resume()
+      await untilUnfenced(setup, processNode, nodeId)
       if (node.agent !== null) await catchUpWithTime(setup.rig, node.agent)
     }
   }
@@ -72,7 +72,7 @@ export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): C
 /** Does not wait for a quorum, because the test may be about to resume the other brokers. */
 async function untilUnfenced({ rig }: Setup, node: ProcessNode, nodeId: number): Promise<void> {
   await until(`broker ${nodeId} was not unfenced`, async () => {
-    // Without a response of its own, the broker may have exited while it was paused.
+    // If the broker does not respond, it may have exited while it was paused.
     const isResponding = await node.agent?.nodeId().then(
       () => true,
       () => false

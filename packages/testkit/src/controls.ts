@@ -1,4 +1,4 @@
-// What a test can do with any broker or cluster of the testkit.
+// The test controls that all testkit brokers and clusters share: records, time, faults and reset.
 
 import { advanceTime } from './advance-time.ts'
 import { rejectExtraArguments } from './check-options.ts'
@@ -11,7 +11,7 @@ import { createFaults, readRequests } from './faults/faults.ts'
 import type { Faults, RequestFilter, RequestLog } from './faults/types.ts'
 import type { Rig } from './rig/rig.ts'
 
-/** Its members are own properties and need no `this`, so they can be spread and destructured. */
+/** The controls of a test broker or cluster. Members need no `this`, so they can be spread and destructured. */
 export class Controls {
   /** @internal */
   readonly rig: Rig
@@ -59,12 +59,12 @@ export class Controls {
   readonly committedOffsets = (group: string, ...extra: never[]): Promise<Data.CommittedOffsets> =>
     rejectExtraArguments('committedOffsets(group)', extra, () => committedOffsets(this.rig, group))
 
-  /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
+  /** Restores the initial state: deletes records, groups, transactions, and later topics, schemas and settings. */
   readonly reset = (): Promise<void> => reset(this.rig)
 
   readonly faults: Faults
 
-  /** The clients' requests, oldest first. The result says if it is incomplete. */
+  /** Returns the clients' requests, oldest first. `dropped` and `missingBrokers` report any that are missing. */
   readonly requests = (filter: RequestFilter = {}): Promise<RequestLog> => readRequests(this.rig, filter)
 
   /** @internal */

@@ -27,7 +27,7 @@ export type Topics = readonly string[] | Readonly<Record<string, TopicOptions>>
 const NO_RETRY = { totalMs: 0, pauseMs: 1, pauseMsMax: 1 }
 const SCHEMA_TYPES = ['avro', 'json', 'protobuf']
 
-/** @internal The options by topic name. Throws for what a JavaScript caller may have got wrong. */
+/** @internal Validates `topics`, and returns the options by topic name. */
 export function topicEntries(topics: Topics): (readonly [string, TopicOptions])[] {
   const isList = Array.isArray(topics)
   const isValid = isList
@@ -39,8 +39,8 @@ export function topicEntries(topics: Topics): (readonly [string, TopicOptions])[
   for (const [name, options] of entries) {
     const kinds = { partitions: 'number', replicationFactor: 'number', config: 'object', schema: 'object' } as const
     checkOptions(`topic ${name}`, options, kinds)
-    const [type = '', ...more] = Object.keys(options.schema ?? { avro: '' })
-    if (!SCHEMA_TYPES.includes(type) || more.length > 0) {
+    const [type = '', ...extraTypes] = Object.keys(options.schema ?? { avro: '' })
+    if (!SCHEMA_TYPES.includes(type) || extraTypes.length > 0) {
       throw new TypeError(`the schema of topic ${name} must have exactly one of ${SCHEMA_TYPES.join(', ')}`)
     }
   }
@@ -57,7 +57,7 @@ export function newTopicsOf(topics: Topics): NewTopic[] {
   }))
 }
 
-/** @internal Existing topics are accepted. */
+/** @internal Throws if a topic could not be created. TOPIC_ALREADY_EXISTS is not an error. */
 export function throwIfNotCreated(results: CreateTopicsResponse['topics']): void {
   for (const { name, errorCode, errorMessage } of results) {
     if (errorCode !== 0 && errorCode !== Errors.TOPIC_ALREADY_EXISTS.code)

@@ -9,13 +9,13 @@ export interface History {
 }
 
 export interface HistoryFaults {
-  /** Acknowledged and not read. */
+  /** Records that were acknowledged but never consumed. */
   readonly lost: readonly string[]
-  /** Read more than once. */
+  /** Records that were consumed more than once. */
   readonly duplicated: readonly string[]
-  /** Read after a value that was sent later. */
+  /** Records that were consumed after a record that was produced later. */
   readonly reordered: readonly string[]
-  /** Read and never sent: a phantom. */
+  /** Records that were consumed but never produced. */
   readonly unknown: readonly string[]
 }
 
@@ -26,21 +26,21 @@ export interface HistoryFaults {
 export function historyFaults({ sent, acknowledged, read }: History): HistoryFaults {
   const positions = new Map(sent.map((value, index) => [value, index]))
   if (positions.size !== sent.length) throw new Error('history: sent values must be unique')
-  const seen = new Set<string>()
+  const seenValues = new Set<string>()
   const duplicated: string[] = []
   const reordered: string[] = []
   const unknown: string[] = []
-  let latest = -1
+  let latestPosition = -1
   for (const value of read) {
     const position = positions.get(value)
     if (position === undefined) unknown.push(value)
-    else if (seen.has(value)) duplicated.push(value)
-    else if (position < latest) reordered.push(value)
-    else latest = position
-    seen.add(value)
+    else if (seenValues.has(value)) duplicated.push(value)
+    else if (position < latestPosition) reordered.push(value)
+    else latestPosition = position
+    seenValues.add(value)
   }
-  return { lost: [...acknowledged].filter(value => !seen.has(value)), duplicated, reordered, unknown }
+  return { lost: [...acknowledged].filter(value => !seenValues.has(value)), duplicated, reordered, unknown }
 }
 
-/** For `expect(...).toEqual(NO_FAULTS)`. */
+/** The result for a correct history, for `expect(...).toEqual(NO_FAULTS)`. */
 export const NO_FAULTS: HistoryFaults = { lost: [], duplicated: [], reordered: [], unknown: [] }

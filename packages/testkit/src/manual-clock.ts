@@ -1,7 +1,7 @@
 // A clock for tests whose time moves only when the test advances it.
 import { assert, type Clock, type Timer } from '@streambus/base'
 
-interface Due {
+interface PendingTimer {
   readonly atMs: number
   readonly run: () => void
 }
@@ -10,8 +10,8 @@ interface Due {
 export class ManualClock implements Clock {
   #monotonicMs = 0
   #wallOffsetMs: number
-  /** In the order of creation, which breaks ties between equal deadlines. */
-  readonly #due = new Set<Due>()
+  /** The pending timers in creation order, which breaks ties between equal deadlines. */
+  readonly #timers = new Set<PendingTimer>()
 
   /**
    * @param wallMs milliseconds since the Unix epoch at the start; not zero, to expose code that confuses wall time with
@@ -31,21 +31,21 @@ export class ManualClock implements Clock {
 
   /** Timers that have not run. */
   get timerCount(): number {
-    return this.#due.size
+    return this.#timers.size
   }
 
   after(delayMs: number, run: () => void): Timer {
-    const due = { atMs: this.#monotonicMs + Math.max(delayMs, 0), run }
-    this.#due.add(due)
-    return { cancel: () => void this.#due.delete(due) }
+    const timer = { atMs: this.#monotonicMs + Math.max(delayMs, 0), run }
+    this.#timers.add(timer)
+    return { cancel: () => void this.#timers.delete(timer) }
   }
 
-  /** Moves both clocks; timers that were set meanwhile and fall due run too. Throws what a timer throws. */
+  /** Advances both clocks and runs all due timers, including newly set ones. Rethrows a timer's error. */
   advance(byMs: number): void {
     assert(byMs >= 0, 'monotonic time never goes back')
     const untilMs = this.#monotonicMs + byMs
-    for (let next = this.#next(untilMs); next !== null; next = this.#next(untilMs)) {
-      this.#due.delete(next)
+    for (let next = this.#nextDueTimer(untilMs); next !== null; next = this.#nextDueTimer(untilMs)) {
+      this.#timers.delete(next)
       this.#monotonicMs = next.atMs
       next.run()
     }
@@ -57,11 +57,11 @@ export class ManualClock implements Clock {
     this.#wallOffsetMs += byMs
   }
 
-  #next(untilMs: number): Due | null {
-    let next: Due | null = null
-    for (const due of this.#due) {
-      if (due.atMs > untilMs) continue
-      if (next === null || due.atMs < next.atMs) next = due
+  #nextDueTimer(untilMs: number): PendingTimer | null {
+    let next: PendingTimer | null = null
+    for (const timer of this.#timers) {
+      if (timer.atMs > untilMs) continue
+      if (next === null || timer.atMs < next.atMs) next = timer
     }
     return next
   }

@@ -27,7 +27,7 @@ export type { Fault, FaultyOperation } from './sim-disk/faults.ts'
 export interface MemoryDiskOptions {
   /** `manual`: an asynchronous sync ends only in `completeSyncs()`. `auto`: in the next microtask. Default `auto`. */
   readonly syncs?: 'auto' | 'manual'
-  /** Writes that would need more fail with ENOSPC after a short write. Default: no limit. */
+  /** The disk's capacity. A write that exceeds it fails with ENOSPC after a short write. Default: no limit. */
   readonly capacityBytes?: number
   /**
    * As on NFS and some FUSE file systems, a file that is removed while it is open keeps a hidden name until it is
@@ -73,11 +73,11 @@ export class MemoryDisk implements Disk {
   #tree: DiskTree
   #trace: DiskTrace | null = null
   /** The function that completes each fsync in flight. */
-  #pending: (() => void)[] = []
+  #pendingSyncs: (() => void)[] = []
   #syncCount = 0
   /** Counts kills and crashes. Handles that were opened before the last one are invalid. */
-  #boot = 0
-  readonly #hidden = new HiddenFiles()
+  #bootCount = 0
+  readonly #hiddenFiles = new HiddenFiles()
   /** The number of open files, for tests of descriptor limits. */
   openFiles = 0
   /** Completed operations since creation, for tests that count syncs. */
@@ -90,7 +90,7 @@ export class MemoryDisk implements Disk {
   }
 
   get boot(): number {
-    return this.#boot
+    return this.#bootCount
   }
 
   /** The next matching operation fails once. Several faults may be armed; each fires once. */
@@ -122,11 +122,11 @@ export class MemoryDisk implements Disk {
 
   /** Ends the oldest `count` asynchronous syncs that are in flight (all by default). Only for `syncs: 'manual'`. */
   completeSyncs(count = Number.POSITIVE_INFINITY): void {
-    for (const finish of this.#pending.splice(0, count)) finish()
+    for (const finish of this.#pendingSyncs.splice(0, count)) finish()
   }
 
   get pendingSyncs(): number {
-    return this.#pending.length
+    return this.#pendingSyncs.length
   }
 
   /** Records every change until the next crash. Throws if the disk has unsynced changes. */
@@ -146,48 +146,48 @@ export class MemoryDisk implements Disk {
       this.#tree = options.keep === undefined ? tree.image([], []) : tree.imageWithTails(options.keep)
       return
     }
-    const pending = tree.pending()
-    this.#tree = tree.image(pending, survivors(options.choice, pending))
+    const pendingChanges = tree.pending()
+    this.#tree = tree.image(pendingChanges, survivors(options.choice, pendingChanges))
   }
 
   /** Simulates kill −9: all writes are kept, and fsyncs in flight never complete. */
   kill(): void {
-    this.#boot++
-    this.#pending = []
+    this.#bootCount++
+    this.#pendingSyncs = []
     this.#faults.clearOneTimeFaults()
     this.#locks.clear()
-    this.#hidden.forget()
+    this.#hiddenFiles.forget()
     this.openFiles = 0
   }
 
   open(path: string, options: OpenOptions = {}): DiskFile {
     this.hit('open', path)
-    const stored = this.#stored(path)
-    let node = this.#tree.find(stored)
+    const canonicalPath = this.#canonicalPath(path)
+    let node = this.#tree.find(canonicalPath)
     if (node instanceof MemoryDirectory) throw failure('EISDIR', 'open', path)
     if (node === undefined) {
       if (options.create !== true || options.readOnly === true) throw failure('ENOENT', 'open', path)
       if (this.platform === 'win32') checkWindowsName('open', path)
-      node = this.#tree.create(stored)
-      this.note({ kind: 'create', path: stored })
+      node = this.#tree.create(canonicalPath)
+      this.note({ kind: 'create', path: canonicalPath })
     }
     this.openFiles++
-    this.#hidden.opened(node)
+    this.#hiddenFiles.opened(node)
     this.counts.open++
     return new MemoryFile(this, { path, inode: node, readOnly: options.readOnly === true })
   }
 
   exists(path: string): boolean {
-    return this.#tree.find(this.#stored(path)) !== undefined
+    return this.#tree.find(this.#canonicalPath(path)) !== undefined
   }
 
   sizeOf(path: string): number | null {
-    const node = this.#tree.find(this.#stored(path))
+    const node = this.#tree.find(this.#canonicalPath(path))
     return node === undefined || node instanceof MemoryDirectory ? null : node.size
   }
 
   list(directory: string): readonly DirectoryEntry[] {
-    const node = this.#tree.directory(this.#stored(directory), 'readdir')
+    const node = this.#tree.directory(this.#canonicalPath(directory), 'readdir')
     return [...node.entries]
       .map(([name, entry]) => ({ name, isDirectory: entry instanceof MemoryDirectory }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -195,32 +195,32 @@ export class MemoryDisk implements Disk {
 
   makeDirectory(path: string): void {
     if (this.platform === 'win32') checkWindowsName('mkdir', path)
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     this.#tree.makeDirectory(path)
     this.note({ kind: 'makeDirectory', path })
   }
 
   rename(from: string, to: string): void {
     this.hit('rename', from)
-    from = this.#stored(from)
-    to = this.#stored(to)
-    if (this.platform === 'win32') checkWindowsRename(this.#tree, this.#hidden, from, to)
+    from = this.#canonicalPath(from)
+    to = this.#canonicalPath(to)
+    if (this.platform === 'win32') checkWindowsRename(this.#tree, this.#hiddenFiles, from, to)
     this.#tree.rename(from, to)
     this.note({ kind: 'rename', path: from, to })
   }
 
   unlink(path: string): void {
     this.hit('unlink', path)
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     const node = this.#tree.find(path)
-    const hiddenPath = this.#options.hidesOpenFiles === true ? this.#hidden.hide(path, node) : null
+    const hiddenPath = this.#options.hidesOpenFiles === true ? this.#hiddenFiles.hide(path, node) : null
     if (hiddenPath !== null) return this.rename(path, hiddenPath)
     this.#tree.unlink(path)
     this.note({ kind: 'unlink', path })
   }
 
   removeDirectory(path: string): void {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     if (this.#options.hidesOpenFiles === true && this.exists(path)) {
       const files = this.list(path).filter(({ isDirectory }) => !isDirectory)
       for (const { name } of files) this.unlink(`${path}/${name}`)
@@ -231,7 +231,7 @@ export class MemoryDisk implements Disk {
 
   syncDirectory(path: string): void {
     this.hit('syncDirectory', path)
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     if (!this.#faults.skipsSync(path)) {
       this.#tree.syncDirectory(path)
       this.note({ kind: 'syncDirectory', path })
@@ -240,7 +240,7 @@ export class MemoryDisk implements Disk {
   }
 
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     const until = this.#tree.sequence.next
     this.enqueueSync(path, () => {
       const fault = this.takeFault('syncDirectory', path)
@@ -262,7 +262,7 @@ export class MemoryDisk implements Disk {
   }
 
   lock(path: string): { release(): void } {
-    path = this.#stored(path)
+    path = this.#canonicalPath(path)
     if (this.#locks.has(path)) {
       const message = `${path} is held: another broker uses this directory`
       throw new DiskError({ code: 'ELOCKED', operation: 'lock', path, message })
@@ -272,13 +272,13 @@ export class MemoryDisk implements Disk {
   }
 
   /** Throws the armed fault for this operation, if there is one. Used by the files of this disk. */
-  hit(operation: FaultyOperation, path: string, touched?: ByteRange): void {
-    const fault = this.takeFault(operation, path, touched)
+  hit(operation: FaultyOperation, path: string, range?: ByteRange): void {
+    const fault = this.takeFault(operation, path, range)
     if (fault !== null) throw failure(fault.code, SYSTEM_CALLS[operation], path)
   }
 
-  takeFault(operation: FaultyOperation, path: string, touched?: ByteRange): Fault | null {
-    return this.#faults.take(operation, path, touched)
+  takeFault(operation: FaultyOperation, path: string, range?: ByteRange): Fault | null {
+    return this.#faults.take(operation, path, range)
   }
 
   note(operation: DiskOperation): void {
@@ -287,7 +287,7 @@ export class MemoryDisk implements Disk {
 
   closed(inode: MemoryInode): void {
     this.openFiles--
-    const path = this.#hidden.closed(inode)
+    const path = this.#hiddenFiles.closed(inode)
     if (path !== null && this.exists(path)) this.unlink(path)
   }
 
@@ -315,16 +315,16 @@ export class MemoryDisk implements Disk {
   }
 
   enqueueSync(path: string, end: () => void): void {
-    const boot = this.#boot
+    const boot = this.#bootCount
     const finish = (): void => {
-      if (boot === this.#boot) end()
+      if (boot === this.#bootCount) end()
     }
     if (this.#faults.isStalled(path, finish)) return
-    if (this.#options.syncs === 'manual') this.#pending.push(finish)
+    if (this.#options.syncs === 'manual') this.#pendingSyncs.push(finish)
     else microtask(finish)
   }
 
-  #stored(path: string): string {
+  #canonicalPath(path: string): string {
     return this.platform === 'linux' ? path : storedPath(this.#tree, path)
   }
 }
@@ -334,7 +334,7 @@ class MemoryFile implements DiskFile {
   readonly #disk: MemoryDisk
   readonly #inode: MemoryInode
   readonly #readOnly: boolean
-  readonly #boot: number
+  readonly #bootCount: number
   #isOpen = true
 
   constructor(disk: MemoryDisk, options: { path: string; inode: MemoryInode; readOnly: boolean }) {
@@ -342,7 +342,7 @@ class MemoryFile implements DiskFile {
     this.#disk = disk
     this.#inode = options.inode
     this.#readOnly = options.readOnly
-    this.#boot = disk.boot
+    this.#bootCount = disk.boot
   }
 
   write(chunks: readonly Uint8Array[], position: number): void {
@@ -352,14 +352,14 @@ class MemoryFile implements DiskFile {
     for (const chunk of chunks) bytes += chunk.length
     const fault = this.#disk.takeFault('write', this.path, { from: position, until: position + bytes })
     const { writableBytes, code } = this.#writableBytes(fault, position)
-    let taken = 0
+    let writtenBytes = 0
     for (const chunk of chunks) {
-      const part = chunk.subarray(0, Math.min(chunk.length, writableBytes - taken))
-      this.#write(part, position + taken)
-      taken += part.length
+      const part = chunk.subarray(0, Math.min(chunk.length, writableBytes - writtenBytes))
+      this.#write(part, position + writtenBytes)
+      writtenBytes += part.length
       if (part.length < chunk.length) break
     }
-    if (fault !== null || taken < bytes) throw failure(code, 'write', this.path)
+    if (fault !== null || writtenBytes < bytes) throw failure(code, 'write', this.path)
     this.#disk.counts.write++
   }
 
@@ -411,8 +411,8 @@ class MemoryFile implements DiskFile {
   /** How many bytes are written, and the error code for the rest. Overwrites need no free space. */
   #writableBytes(fault: Fault | null, position: number): { writableBytes: number; code: string } {
     if (fault === null) {
-      const overwritten = Math.max(0, this.#inode.size - position)
-      return { writableBytes: overwritten + this.#disk.availableBytes(), code: 'ENOSPC' }
+      const overwrittenBytes = Math.max(0, this.#inode.size - position)
+      return { writableBytes: overwrittenBytes + this.#disk.availableBytes(), code: 'ENOSPC' }
     }
     const beforeRange = fault.range === undefined ? 0 : Math.max(0, fault.range.from - position)
     return { writableBytes: fault.shortBytes ?? beforeRange, code: fault.code }
@@ -427,6 +427,6 @@ class MemoryFile implements DiskFile {
 
   #check(operation: string, position = 0): void {
     if (!(Number.isSafeInteger(position) && position >= 0)) throw failure('EINVAL', operation, this.path)
-    if (!this.#isOpen || this.#boot !== this.#disk.boot) throw failure('EBADF', operation, this.path)
+    if (!this.#isOpen || this.#bootCount !== this.#disk.boot) throw failure('EBADF', operation, this.path)
   }
 }

@@ -3,11 +3,11 @@ const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
 /** The CLI repeats this check in its entry point, which any Node can run. */
 export function requireSupportedNode(version: string = process.versions.node): void {
-  // Both report a recent Node version.
-  const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
-  if (other !== undefined) {
+  // Check for Bun and Deno by name, because both report a recent Node version.
+  const otherRuntime = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
+  if (otherRuntime !== undefined) {
     throw new Error(
-      `${other} is not supported by StreamBus: run the tests with Node ${MAJOR_MIN}.${MINOR_MIN} or newer`
+      `${otherRuntime} is not supported by StreamBus: run the tests with Node ${MAJOR_MIN}.${MINOR_MIN} or newer`
     )
   }
   const [major = 0, minor = 0] = version.split('.').map(Number)

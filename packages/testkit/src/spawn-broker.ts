@@ -36,7 +36,7 @@ export class SpawnedBroker extends TestSetup {
     const config = { ...(delayMs !== undefined && { 'group.initial.rebalance.delay.ms': delayMs }), ...options.config }
     const setup = await Setup.start<ProcessNode>(options, {
       starter,
-      nodes: [{ host: options.host, config, create: shared => new ProcessNode({ ...options, ...shared }) }]
+      nodes: [{ host: options.host, config, create: nodeOptions => new ProcessNode({ ...options, ...nodeOptions }) }]
     })
     return new SpawnedBroker(setup)
   }
@@ -65,9 +65,7 @@ export class SpawnedBroker extends TestSetup {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
   }
 
-  /**
-   * Restarts the broker on its ports and data, unless `stop` has removed the data. Not while running or with `memory`.
-   */
+  /** Restarts the broker on its ports and data, unless `stop` removed the data. Throws if running or with `memory`. */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)
   }
@@ -92,7 +90,7 @@ export class SpawnedBroker extends TestSetup {
     return this.#node.terminate()
   }
 
-  /** `terminate`, and removes the data unless the directory was given. Throws when the exit code is not 0. */
+  /** Shuts down gracefully, and removes the data unless `dataDir` was set. Throws if the exit code is not 0. */
   async stop(): Promise<void> {
     await this.#setup.stop()
   }

@@ -9,13 +9,13 @@ import { Setup } from './setup/setup.ts'
 import { forwardGetters, TestSetup } from './setup/test-setup.ts'
 
 export interface StartOptions extends SetupOptions {
-  /** @internal Instead of the real one or of `memory`: a disk that outlives the broker, or one with faults. */
+  /** @internal Replaces the real or in-memory disk, for example to outlive the broker or to inject faults. */
   readonly disk?: Disk
   /** @internal */
   readonly clock?: Clock
   /** @internal */
   readonly prng?: Prng
-  /** @internal Instead of `logger`. */
+  /** @internal A broker log that takes precedence over `logger`. */
   readonly log?: Log
 }
 
@@ -24,7 +24,7 @@ export class TestBroker extends TestSetup {
   declare readonly isRunning: boolean
   /** @internal */
   declare readonly agent: AgentCommands | null
-  /** @internal The composed broker, for tests that look inside. */
+  /** @internal The broker instance, for tests that inspect its internals. */
   declare readonly broker: Broker
   /** @internal */
   declare readonly fatal: DiskError | null
@@ -55,10 +55,10 @@ export async function startBroker(options: StartOptions = {}): Promise<TestBroke
   if (options.memory === true && options.dataDir !== undefined) {
     process.emitWarning(`memory overrides dataDir in ${starter}: no data is written to ${options.dataDir}`)
   }
-  const own = { disk, clock, prng, log, isTemporary: options.dataDir === undefined }
+  const localOptions = { disk, clock, prng, log, isTemporary: options.dataDir === undefined }
   const setup = await Setup.start<LocalNode>(disk === undefined ? options : { ...options, memory: true }, {
     starter,
-    nodes: [{ create: shared => new LocalNode({ ...shared, ...own }) }],
+    nodes: [{ create: nodeOptions => new LocalNode({ ...nodeOptions, ...localOptions }) }],
     // The metrics are registered before the broker exists.
     collect: async (node, name) => (node.addresses === null ? [] : samplesOf(node.broker.metrics, name))
   })

@@ -44,7 +44,7 @@ export class TestCluster extends TestSetup {
     this.kill = () => setup.kill()
     this.start = async () => {
       await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map(broker => broker.start()))
-      await allJoined(setup.nodes)
+      await waitForCluster(setup.nodes)
     }
     this.leaderOf = (topic, partition = 0) => leaderOf(brokers, topic, partition)
   }
@@ -64,11 +64,11 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
   rejectMemoryWithDataDir(options)
   checkSharedSettings(count, options)
   const nodes = await planNodes(count, options)
-  return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: allJoined }))
+  return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: waitForCluster }))
 }
 
 function checkSharedSettings(count: number, { config = {}, memory }: ClusterOptions): void {
-  // A cluster.listener on any port is what each broker gets anyway.
+  // Ignore `auto` and port 0, because each broker gets a free port for cluster.listener anyway.
   const isSet = (name: string): boolean => name in config && !/^auto$|:0$/.test(String(config[name]))
   for (const name of ASSIGNED_SETTINGS.filter(isSet)) {
     process.emitWarning(`startCluster overrides the setting ${name} for each broker: remove it`)
@@ -76,8 +76,9 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
   if (isSet('cluster.join')) throw new TypeError('startCluster sets cluster.join for each broker: remove the setting')
   if (count === 1) return
   if (isSet('broker.id')) throw new TypeError('the brokers of a cluster cannot share broker.id: remove the setting')
-  const fixed = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
-  if (fixed !== undefined) throw new TypeError(`the brokers of a cluster cannot share the port in ${fixed}: use port 0`)
+  const fixedPortSetting = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
+  if (fixedPortSetting !== undefined)
+    throw new TypeError(`the brokers of a cluster cannot share the port in ${fixedPortSetting}: use port 0`)
   if ('log.dirs' in config && memory !== true) {
     throw new TypeError('the brokers of a cluster cannot share log.dirs: use dataDir')
   }
@@ -86,17 +87,18 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
 async function planNodes(count: number, options: ClusterOptions): Promise<NodePlan<BrokerNode>[]> {
   const perBroker = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
   const listeners = await Promise.all(perBroker.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePort()}`))
-  return perBroker.map((own, index) => ({
-    host: own.host,
+  return perBroker.map((overrides, index) => ({
+    host: overrides.host,
     config: {
       ...auditLogOf(index + 1, options.config),
-      ...(own.dataDir !== undefined && { 'log.dirs': own.dataDir }),
-      ...own.config,
+      ...(overrides.dataDir !== undefined && { 'log.dirs': overrides.dataDir }),
+      ...overrides.config,
       'node.id': index + 1,
       'cluster.listener': listeners[index] as string,
       ...(index > 0 && { 'cluster.join': listeners[0] as string })
     },
-    create: shared => (options.memory === true ? new LocalNode(shared) : new ProcessNode({ ...own, ...shared }))
+    create: nodeOptions =>
+      options.memory === true ? new LocalNode(nodeOptions) : new ProcessNode({ ...overrides, ...nodeOptions })
   }))
 }
 
@@ -106,8 +108,8 @@ function auditLogOf(nodeId: number, config: SettingValues = {}): SettingValues {
   return name === '' ? {} : { 'audit.log.path': path.join(dir, `${name}-${nodeId}${ext}`) }
 }
 
-/** Until the quorum is complete, one broker's failure may stop the cluster. */
-async function allJoined(nodes: readonly BrokerNode[]): Promise<void> {
+/** Waits until all brokers are live and all voters have joined. Before that, one failure may stop the cluster. */
+async function waitForCluster(nodes: readonly BrokerNode[]): Promise<void> {
   const voters = Math.min(nodes.length % 2 === 0 ? nodes.length - 1 : nodes.length, VOTERS_MAX)
   await until(`the ${nodes.length} brokers did not form a cluster`, async () => {
     const states = await Promise.all(nodes.map(async ({ agent }) => agent?.membership().catch(() => null)))
@@ -119,8 +121,8 @@ function leaderOf(brokers: readonly ClusterBroker[], topic: string, partition: n
   return until(`no leader was elected for partition ${partition} of ${topic}`, async () => {
     for (const { agent } of brokers) {
       const leader = await agent?.leaderOf(topic, partition).catch(() => null)
-      const found = brokers.find(({ nodeId, isRunning }) => nodeId === leader && isRunning)
-      if (found !== undefined) return found
+      const leaderBroker = brokers.find(({ nodeId, isRunning }) => nodeId === leader && isRunning)
+      if (leaderBroker !== undefined) return leaderBroker
     }
     return null
   })

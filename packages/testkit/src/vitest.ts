@@ -21,7 +21,7 @@ export function brokerFixture(options: StartOptions & FixtureOptions = {}): Fixt
   const { scope: _scope, ...start } = options
   // Vitest finds a fixture's dependencies in the destructuring pattern of its first parameter.
   return {
-    brokerLender: shared(() => startBroker(start), options),
+    brokerLender: sharedFixture(() => startBroker(start), options),
     broker: ({ brokerLender }: { brokerLender: Lender<TestBroker> }, use) => brokerLender(use)
   } as Fixture<'broker', TestBroker>
 }
@@ -33,35 +33,35 @@ export function clusterFixture(
 ): Fixture<'cluster', TestCluster> {
   const { scope: _scope, ...start } = options
   return {
-    clusterLender: shared(() => startCluster(count, start), options),
+    clusterLender: sharedFixture(() => startCluster(count, start), options),
     cluster: ({ clusterLender }: { clusterLender: Lender<TestCluster> }, use) => clusterLender(use)
   } as Fixture<'cluster', TestCluster>
 }
 
-function shared<Value extends TestBroker | TestCluster>(
+function sharedFixture<Value extends TestBroker | TestCluster>(
   start: () => Promise<Value>,
   { scope = 'file', dataDir }: FixtureOptions & Pick<StartOptions, 'dataDir'>
 ): readonly [fixture: unknown, options: FixtureOptions] {
   checkFields('the fixture', { scope }, { scope: oneOf('file', 'worker') })
   // oxlint-disable-next-line no-empty-pattern -- Vitest requires the pattern
   const fixture = async ({}: object, use: Use<Lender<Value>>): Promise<void> => {
-    let running = await start()
-    let previous: Promise<unknown> = Promise.resolve()
+    let setup = await start()
+    let previousTest: Promise<unknown> = Promise.resolve()
     const lend = async (useInTest: Use<Value>): Promise<void> => {
       // New brokers would take the previous test's data in `dataDir` for their initial state.
-      if (running.rig.agents.length === 0 && dataDir !== undefined) await running.start()
+      if (setup.rig.agents.length === 0 && dataDir !== undefined) await setup.start()
       // Without `dataDir`, a test's stop() has removed the data.
-      if (running.rig.agents.length > 0) await running.reset()
-      else running = await running.stop().then(start)
-      await useInTest(running)
+      if (setup.rig.agents.length > 0) await setup.reset()
+      else setup = await setup.stop().then(start)
+      await useInTest(setup)
     }
     // Concurrent tests run one at a time, because a reset would delete another test's data.
     await use(useInTest => {
-      const lent = previous.then(() => lend(useInTest))
-      previous = lent.catch(() => {})
-      return lent
+      const testRun = previousTest.then(() => lend(useInTest))
+      previousTest = testRun.catch(() => {})
+      return testRun
     })
-    await running.stop()
+    await setup.stop()
   }
   return [fixture, { scope }]
 }

@@ -1,14 +1,14 @@
-// The objects of the continuous backup: a cut, which describes the cluster at one moment, and the packs of its batches.
+// The object formats of continuous backup: cuts (restore points of the cluster) and packs (their record batches).
 //
 // A cut is `MAGIC`, a 16-bit version, frames, and a CRC-32 of all that. A frame is a 32-bit length and deflated
 // MessagePack: first the head, then pieces of the metadata, then the partitions of all topics in order.
-// A pack is record batches and nothing else; only extents say what they are.
+// A pack contains only record batches. A cut's extents map the pack's byte ranges to partitions and offsets.
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
 import { Packr } from 'msgpackr'
 import { CUTS_PREFIX, PACKS_PREFIX } from './keys.ts'
 import { type ObjectStore, StoreError } from './object-store.ts'
 
-/** Whole batches of one partition, in a pack. At most 64 MiB, unless it is a single batch. */
+/** A byte range of a backup object with whole batches of one partition. At most 64 MiB, unless it is one batch. */
 export interface Extent {
   readonly key: string
   readonly position: number
@@ -30,7 +30,7 @@ export interface CutPartition {
    * and the last ends at `endOffset`. Empty if the two offsets are equal.
    */
   readonly extents: readonly Extent[]
-  /** The first and last sequence of each run of remote segments in `metadata`, which the collector does not decode. */
+  /** The first and last sequence of each range of remote segments, so that garbage collection can skip `metadata`. */
   readonly segmentRuns?: readonly number[]
   /** The extents may lack tombstones or transaction markers that another replica still has. */
   readonly isPurged?: boolean
@@ -51,7 +51,7 @@ export interface CutTopic {
 export interface Cut {
   readonly clusterId: string
   readonly storeId: string
-  /** Wall time: everything that was acknowledged before is in the cut. */
+  /** The wall-clock time of the restore point, which includes everything acknowledged before then. */
   readonly atMs: number
   readonly brokerIds: readonly number[]
   /** The metadata records, as ExportMetadata returns them. They include the remote logs. */
@@ -60,10 +60,10 @@ export interface Cut {
   readonly topics: readonly CutTopic[]
 }
 
-/** What a cut's key consists of. Cuts are ordered by `sequence`, then by `term`. */
+/** The fields of a restore point's object key. Restore points are ordered by `sequence`, then by `term`. */
 export interface CutName {
   readonly sequence: number
-  /** The Raft term of the controller that took the cut. */
+  /** The Raft term of the controller that created the restore point. */
   readonly term: number
   readonly atMs: number
 }
@@ -97,7 +97,7 @@ export function cutKey({ sequence, term, atMs }: CutName): string {
   return `${CUTS_PREFIX}${digits(sequence, 12)}-${digits(term, 10)}-${Math.floor(atMs)}`
 }
 
-/** `nonce`: 16 random hex digits. The sequence and term are those of the cut that the pack was uploaded for. */
+/** The key of a backup data object, from its restore point's sequence and term. `nonce` is 16 random hex digits. */
 export function packKey({ sequence, term }: Omit<CutName, 'atMs'>, nonce: string): string {
   return `${PACKS_PREFIX}${digits(sequence, 12)}-${term}-${nonce}`
 }
@@ -106,7 +106,7 @@ export function isPackKey(key: string): boolean {
   return PACK_KEY.test(key)
 }
 
-/** Lists the cuts in the order of their sequence and term, regardless of clock skew. Rejects with StoreError. */
+/** Lists the restore points by sequence and term, so clock skew cannot reorder them. Rejects with StoreError. */
 export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
   const cuts: ListedCut[] = []
   for await (const { key } of store.list(CUTS_PREFIX)) {
@@ -116,7 +116,7 @@ export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
   return cuts
 }
 
-/** Rejects with StoreError. */
+/** Downloads an extent and verifies its CRC. Rejects with StoreError. */
 export async function readExtent(store: ObjectStore, { key, position, length, crc }: Extent): Promise<Buffer> {
   const bytes = await store.get(key, { start: position, length })
   if (crc32(bytes) === crc) return bytes
@@ -132,7 +132,7 @@ export function decodeCut(bytes: Uint8Array): Cut {
   return finish(decodeCutInSteps(bytes))
 }
 
-/** Yields after each frame. */
+/** Encodes a restore point, and yields after each frame. */
 export function* encodeCutInSteps(cut: Cut): Generator<void, Uint8Array[]> {
   const header = Buffer.alloc(HEADER_BYTES)
   header.writeUInt32BE(MAGIC)
@@ -149,16 +149,16 @@ export function* encodeCutInSteps(cut: Cut): Generator<void, Uint8Array[]> {
   return [...parts, uint32(crc)]
 }
 
-/** Yields after each frame. Throws a `corrupt` StoreError. */
+/** Decodes a restore point, and yields after each frame. Throws a `corrupt` StoreError. */
 export function* decodeCutInSteps(bytes: Uint8Array): Generator<void, Cut> {
   const next = frameReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
-  const { metadataBytes, topics: heads, ...head } = next() as Head
+  const { metadataBytes, topics: topicHeaders, ...head } = next() as Head
   const metadata = Buffer.alloc(metadataBytes)
-  for (let at = 0; at < metadataBytes; yield) at += (next() as Buffer).copy(metadata, at)
+  for (let position = 0; position < metadataBytes; yield) position += (next() as Buffer).copy(metadata, position)
   const keys = new Map<string, string>()
   const topics: CutTopic[] = []
   let rows: PartitionRow[] = []
-  for (const { partitionCount, ...topic } of heads) {
+  for (const { partitionCount, ...topic } of topicHeaders) {
     const partitions: CutPartition[] = []
     while (partitions.length < partitionCount) {
       if (rows.length === 0) {
@@ -173,15 +173,15 @@ export function* decodeCutInSteps(bytes: Uint8Array): Generator<void, Cut> {
 }
 
 function* valuesOf({ clusterId, storeId, atMs, brokerIds, metadata, topics }: Cut): Generator {
-  const heads = topics.map(({ name, topicId, segmentBytes, partitions }) => {
+  const topicHeaders = topics.map(({ name, topicId, segmentBytes, partitions }) => {
     return { name, topicId, segmentBytes, partitionCount: partitions.length }
   })
-  yield { clusterId, storeId, atMs, brokerIds, metadataBytes: metadata.length, topics: heads } satisfies Head
-  for (let at = 0; at < metadata.length; at += METADATA_BYTES_PER_FRAME)
-    yield Buffer.from(metadata.subarray(at, at + METADATA_BYTES_PER_FRAME))
+  yield { clusterId, storeId, atMs, brokerIds, metadataBytes: metadata.length, topics: topicHeaders } satisfies Head
+  for (let position = 0; position < metadata.length; position += METADATA_BYTES_PER_FRAME)
+    yield Buffer.from(metadata.subarray(position, position + METADATA_BYTES_PER_FRAME))
   const partitions = topics.flatMap(topic => topic.partitions)
-  for (let at = 0; at < partitions.length; at += PARTITIONS_PER_FRAME)
-    yield partitions.slice(at, at + PARTITIONS_PER_FRAME).map(rowOf)
+  for (let position = 0; position < partitions.length; position += PARTITIONS_PER_FRAME)
+    yield partitions.slice(position, position + PARTITIONS_PER_FRAME).map(rowOf)
 }
 
 function rowOf({
@@ -190,22 +190,38 @@ function rowOf({
   leaderEpoch,
   extents,
   segmentRuns = [],
-  ...rare
+  ...rareFields
 }: CutPartition): PartitionRow {
-  const rows = extents.map((e): ExtentRow => [e.key, e.position, e.length, e.baseOffset, e.endOffset, e.crc])
-  return [startOffset, endOffset, leaderEpoch, rows, ...segmentRuns, ...(Object.keys(rare).length > 0 ? [rare] : [])]
+  const rows = extents.map(
+    (extent): ExtentRow => [extent.key, extent.position, extent.length, extent.baseOffset, extent.endOffset, extent.crc]
+  )
+  return [
+    startOffset,
+    endOffset,
+    leaderEpoch,
+    rows,
+    ...segmentRuns,
+    ...(Object.keys(rareFields).length > 0 ? [rareFields] : [])
+  ]
 }
 
-/** `keys` lets the extents of one pack share a string. */
+/** Decodes a partition's row. `keys` interns the object keys, so that extents of one object share a string. */
 function partitionOf(row: PartitionRow, keys: Map<string, string>): CutPartition {
   const [startOffset, end, leaderEpoch, rows, ...rest] = row
-  const segmentRuns = rest.filter(each => typeof each === 'number')
-  const rare = rest.find(each => typeof each !== 'number')
+  const segmentRuns = rest.filter(field => typeof field === 'number')
+  const rareFields = rest.find(field => typeof field !== 'number')
   const extents = rows.map(([key, position, length, baseOffset, endOffset, crc]): Extent => {
     if (!keys.has(key)) keys.set(key, key)
     return { key: keys.get(key) as string, position, length, baseOffset, endOffset, crc }
   })
-  return { startOffset, endOffset: end, leaderEpoch, extents, ...(segmentRuns.length > 0 && { segmentRuns }), ...rare }
+  return {
+    startOffset,
+    endOffset: end,
+    leaderEpoch,
+    extents,
+    ...(segmentRuns.length > 0 && { segmentRuns }),
+    ...rareFields
+  }
 }
 
 function frameReader(bytes: Buffer): () => unknown {
@@ -216,12 +232,12 @@ function frameReader(bytes: Buffer): () => unknown {
   const version = bytes.readUInt16BE(4)
   if (version !== VERSION)
     throw new StoreError('corrupt', `the cut has format version ${version}: use a newer release of StreamBus`)
-  let at = HEADER_BYTES
+  let position = HEADER_BYTES
   return () => {
     try {
-      const start = at + 4
-      at = start + bytes.readUInt32BE(at)
-      return packr.unpack(inflateRawSync(bytes.subarray(start, at)))
+      const start = position + 4
+      position = start + bytes.readUInt32BE(position)
+      return packr.unpack(inflateRawSync(bytes.subarray(start, position)))
     } catch (cause) {
       throw new StoreError('corrupt', 'the cut has a malformed frame', { cause })
     }

@@ -29,7 +29,7 @@ export function segmentKey({ topicId, index }: PartitionId, { baseOffset, sequen
   return `${SEGMENTS_PREFIX}${topic}/${index}/${name}`
 }
 
-/** Null: not the key of a segment. */
+/** Parses a remote segment's object key. Returns null for any other key. */
 export function parseSegmentKey(key: string): (PartitionId & SegmentName) | null {
   const match = SEGMENT_KEY.exec(key)
   if (match === null) return null

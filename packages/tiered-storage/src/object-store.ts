@@ -1,7 +1,7 @@
 // The interface of an object store, and its errors.
 
 export interface StoredObject {
-  /** Relative to the store's prefix. */
+  /** The object's key, relative to the store's prefix. */
   readonly key: string
   readonly sizeBytes: number
 }
@@ -19,7 +19,7 @@ export interface ObjectStore {
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>
   /** With a range, resolves with exactly that many bytes; a shorter object is `corrupt`. */
   get(key: string, range?: ByteRange): Promise<Buffer>
-  /** Ascending by key. `prefix` is empty or ends with a slash. */
+  /** Lists objects in ascending key order. `prefix` is empty or ends with a slash. */
   list(prefix: string): AsyncIterable<StoredObject>
   /** A missing key is not an error. */
   delete(keys: readonly string[]): Promise<void>
@@ -42,7 +42,7 @@ export class StoreError extends Error {
 
 export type StoreOperation = 'put' | 'get' | 'list' | 'delete'
 
-/** One attempt, as the provider bills it. */
+/** One request to the store. Each retry counts separately, as the provider bills it. */
 export interface StoreRequest {
   readonly operation: StoreOperation
   readonly outcome: 'ok' | 'throttled' | StoreErrorKind
@@ -55,5 +55,5 @@ export interface StoreOptions {
   readonly onRequest?: (request: StoreRequest) => void
 }
 
-/** Sends no request. Rejects with a `misconfigured` StoreError if the URL is malformed. */
+/** Opens a store without sending a request. Rejects with a `misconfigured` StoreError if the URL is malformed. */
 export type OpenStore = (url: string, options?: StoreOptions) => Promise<ObjectStore>

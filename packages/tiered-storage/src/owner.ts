@@ -1,11 +1,11 @@
-// The file that says which cluster a prefix belongs to.
+// Reads and writes `cluster.json`, which records the cluster that owns an object store prefix.
 import { crc32 } from 'node:zlib'
 import { OWNER_KEY } from './keys.ts'
 import { type ObjectStore, StoreError } from './object-store.ts'
 
 export interface Owner {
   readonly clusterId: string
-  /** Random, because two clusters can be configured with the same id. */
+  /** A random id, needed because two clusters can be configured with the same cluster id. */
   readonly storeId: string
 }
 
@@ -30,7 +30,7 @@ export async function writeOwner(store: ObjectStore, owner: Owner): Promise<Owne
   return parseOwner(store, await store.get(OWNER_KEY))
 }
 
-/** With a checksum, because a corrupt id would pass for that of another cluster. */
+/** Encodes the owner file with a checksum, so that a corrupt id is not mistaken for another cluster's. */
 export function encodeOwner({ clusterId, storeId }: Owner): Buffer {
   return Buffer.from(`${JSON.stringify({ clusterId, storeId, crc: crcOf(clusterId, storeId) })}\n`)
 }

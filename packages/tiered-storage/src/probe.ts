@@ -12,12 +12,13 @@ const RANGE = { start: 10, length: 6 }
 export async function probeStore(store: ObjectStore, name: string): Promise<void> {
   const key = `${PROBES_PREFIX}${name}`
   const step = async (title: string, isCorrect: () => Promise<boolean>): Promise<void> => {
-    const failed = `the ${title} check failed`
+    const failureText = `the ${title} check failed`
     const isPassed = await isCorrect().catch((cause: StoreError) => {
-      throw new StoreError(cause.kind, `${failed}: ${cause.message}`, { cause })
+      throw new StoreError(cause.kind, `${failureText}: ${cause.message}`, { cause })
     })
     const remedy = 'The store must be compatible with S3 and strongly consistent; bypass any caching proxy'
-    if (!isPassed) throw new StoreError('misconfigured', `${failed}: ${store.url} returned a wrong result. ${remedy}`)
+    if (!isPassed)
+      throw new StoreError('misconfigured', `${failureText}: ${store.url} returned a wrong result. ${remedy}`)
   }
   await step('put', () => store.put(key, [CONTENT]).then(() => true))
   await step('get', async () => CONTENT.equals(await store.get(key)))

@@ -7,14 +7,14 @@ import { crc32c } from '@streambus/base'
 import type { PartitionId } from './keys.ts'
 import { StoreError } from './object-store.ts'
 
-/** Whole batches. Readers download, check and cache chunks. */
+/** A range of whole batches in a remote segment: the unit that readers download, verify and cache. */
 export interface SegmentChunk {
   /** The previous chunk's `endOffset`, or the segment's base offset. */
   readonly baseOffset: number
   readonly endOffset: number
   readonly position: number
   readonly sizeBytes: number
-  /** CRC-32C. Unlike those of the batches, it also covers their offsets and leader epochs. */
+  /** The chunk's CRC-32C. Unlike the batches' CRCs, it also covers their base offsets and leader epochs. */
   readonly crc: number
   /** −1 if no record has a timestamp. */
   readonly maxTimestampMs: number
@@ -46,7 +46,7 @@ export interface SegmentIndex {
   readonly aborted: readonly AbortedRange[]
 }
 
-/** What the metadata says about a segment object. */
+/** A remote segment's offsets and sizes, as recorded in the cluster metadata. */
 export interface SegmentExtent {
   readonly baseOffset: number
   /** The exclusive end of the valid offsets. The object may contain later batches. */
@@ -60,8 +60,8 @@ const VERSION = 1
 const ID_BYTES = 16
 const CRC_BYTES = 4
 const NUMBER_BYTES = 8
-const HEADER = ['version', 'index', 'baseOffset', 'chunks', 'epochs', 'aborted'] as const
-const CHUNK = [
+const HEADER_FIELDS = ['version', 'index', 'baseOffset', 'chunks', 'epochs', 'aborted'] as const
+const CHUNK_FIELDS = [
   'baseOffset',
   'endOffset',
   'position',
@@ -72,54 +72,55 @@ const CHUNK = [
   'records',
   'abortedRecords'
 ] as const
-const EPOCH = ['epoch', 'startOffset'] as const
-const ABORTED = ['producerId', 'firstOffset', 'lastOffset'] as const
+const EPOCH_FIELDS = ['epoch', 'startOffset'] as const
+const ABORTED_FIELDS = ['producerId', 'firstOffset', 'lastOffset'] as const
 
 export function encodeSegmentIndex(partition: PartitionId, baseOffset: number, index: SegmentIndex): Buffer {
   const { chunks, epochs, aborted } = index
   const counts = { chunks: chunks.length, epochs: epochs.length, aborted: aborted.length }
   const bytes = Buffer.alloc(sizeOf(counts))
   idOf(partition).copy(bytes)
-  let at = ID_BYTES
+  let position = ID_BYTES
   const write = <Field extends string>(fields: readonly Field[], rows: readonly Record<Field, number>[]): void => {
-    for (const row of rows) for (const field of fields) at = bytes.writeDoubleBE(row[field], at)
+    for (const row of rows) for (const field of fields) position = bytes.writeDoubleBE(row[field], position)
   }
-  write(HEADER, [{ version: VERSION, index: partition.index, baseOffset, ...counts }])
-  write(CHUNK, chunks)
-  write(EPOCH, epochs)
-  write(ABORTED, aborted)
-  bytes.writeUInt32BE(crc32c(bytes.subarray(0, at)), at)
+  write(HEADER_FIELDS, [{ version: VERSION, index: partition.index, baseOffset, ...counts }])
+  write(CHUNK_FIELDS, chunks)
+  write(EPOCH_FIELDS, epochs)
+  write(ABORTED_FIELDS, aborted)
+  bytes.writeUInt32BE(crc32c(bytes.subarray(0, position)), position)
   return bytes
 }
 
 /** Throws a `corrupt` StoreError, also for the intact index of another segment. */
 export function parseSegmentIndex(bytes: Buffer, partition: PartitionId, segment: SegmentExtent): SegmentIndex {
-  const corrupt = (problem: string): StoreError => corruptSegment(segment, `its index ${problem}`)
+  const corruptError = (problem: string): StoreError => corruptSegment(segment, `its index ${problem}`)
   const crcAt = bytes.length - CRC_BYTES
-  if (bytes.length < sizeOf({ chunks: 0, epochs: 0, aborted: 0 })) throw corrupt('is truncated')
-  if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) throw corrupt('has a CRC mismatch')
-  let at = ID_BYTES
+  if (bytes.length < sizeOf({ chunks: 0, epochs: 0, aborted: 0 })) throw corruptError('is truncated')
+  if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) throw corruptError('has a CRC mismatch')
+  let position = ID_BYTES
   const readRow = <Field extends string>(fields: readonly Field[]): Record<Field, number> => {
     const row = {} as Record<Field, number>
     for (const field of fields) {
-      row[field] = bytes.readDoubleBE(at)
-      if (!Number.isInteger(row[field])) throw corrupt(`has an invalid ${field}`)
-      at += NUMBER_BYTES
+      row[field] = bytes.readDoubleBE(position)
+      if (!Number.isInteger(row[field])) throw corruptError(`has an invalid ${field}`)
+      position += NUMBER_BYTES
     }
     return row
   }
-  const header = readRow(HEADER)
-  if (header.version !== VERSION) throw corrupt(`has version ${header.version}, which needs a newer release`)
-  const isOwn = idOf(partition).equals(bytes.subarray(0, ID_BYTES)) && header.index === partition.index
-  if (!isOwn || header.baseOffset !== segment.baseOffset) throw corrupt('belongs to another segment')
-  const isSized = header.chunks > 0 && header.epochs > 0 && header.aborted >= 0 && sizeOf(header) === bytes.length
-  if (!isSized) throw corrupt('has wrong row counts')
-  const chunks = Array.from({ length: header.chunks }, () => readRow(CHUNK))
-  if (!covers(chunks, segment)) throw corrupt('does not match the offsets and size in the metadata')
+  const header = readRow(HEADER_FIELDS)
+  if (header.version !== VERSION) throw corruptError(`has version ${header.version}, which needs a newer release`)
+  const isSamePartition = idOf(partition).equals(bytes.subarray(0, ID_BYTES)) && header.index === partition.index
+  if (!isSamePartition || header.baseOffset !== segment.baseOffset) throw corruptError('belongs to another segment')
+  const hasValidCounts =
+    header.chunks > 0 && header.epochs > 0 && header.aborted >= 0 && sizeOf(header) === bytes.length
+  if (!hasValidCounts) throw corruptError('has wrong row counts')
+  const chunks = Array.from({ length: header.chunks }, () => readRow(CHUNK_FIELDS))
+  if (!covers(chunks, segment)) throw corruptError('does not match the offsets and size in the metadata')
   return {
     chunks,
-    epochs: Array.from({ length: header.epochs }, () => readRow(EPOCH)),
-    aborted: Array.from({ length: header.aborted }, () => readRow(ABORTED))
+    epochs: Array.from({ length: header.epochs }, () => readRow(EPOCH_FIELDS)),
+    aborted: Array.from({ length: header.aborted }, () => readRow(ABORTED_FIELDS))
   }
 }
 
@@ -146,7 +147,8 @@ function covers(chunks: readonly SegmentChunk[], segment: SegmentExtent): boolea
 }
 
 function sizeOf({ chunks, epochs, aborted }: Record<keyof SegmentIndex, number>): number {
-  const numbers = HEADER.length + chunks * CHUNK.length + epochs * EPOCH.length + aborted * ABORTED.length
+  const numbers =
+    HEADER_FIELDS.length + chunks * CHUNK_FIELDS.length + epochs * EPOCH_FIELDS.length + aborted * ABORTED_FIELDS.length
   return ID_BYTES + numbers * NUMBER_BYTES + CRC_BYTES
 }
 

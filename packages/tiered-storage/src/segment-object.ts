@@ -27,7 +27,7 @@ import {
   type SegmentExtent
 } from './segment-index.ts'
 
-/** A chunk is larger only if it is a single batch. Equals the default `max.partition.fetch.bytes` of consumers. */
+/** The chunk size limit, which only a single batch may exceed. It equals the default `max.partition.fetch.bytes`. */
 const CHUNK_BYTES = 1024 * 1024
 
 export interface SegmentSummary extends SegmentExtent {
@@ -57,37 +57,38 @@ export class SegmentObjectBuilder {
   }
 
   /**
-   * Keeps the buffer. Throws a `corrupt` StoreError for an invalid batch; the builder is unusable afterwards.
-   * `keepsCorrupt`: a CRC mismatch alone does not make a batch invalid.
+   * Adds batches without copying them. Throws a `corrupt` StoreError for an invalid batch, which leaves the builder
+   * unusable. If `keepsCorrupt` is true, a batch with a CRC mismatch is accepted.
    */
   add(batches: Buffer, keepsCorrupt = false): void {
     let chunk = this.#chunks.at(-1)
-    let summedTo = 0
-    const sum = (until: number): void => {
-      if (chunk !== undefined && until > summedTo) chunk.crc = crc32c(batches.subarray(summedTo, until), chunk.crc)
-      summedTo = until
+    let crcPosition = 0
+    const updateCrc = (until: number): void => {
+      if (chunk !== undefined && until > crcPosition)
+        chunk.crc = crc32c(batches.subarray(crcPosition, until), chunk.crc)
+      crcPosition = until
     }
-    const end = walkBatches(batches, (at, sizeBytes) => {
-      const isIntact = readCrc(batches, at) === computeCrc(batches, at, at + sizeBytes)
-      if (!isIntact && !keepsCorrupt) throw this.#invalid('has a CRC mismatch')
-      this.#checkOrder(batches, at)
+    const end = walkBatches(batches, (position, sizeBytes) => {
+      const isIntact = readCrc(batches, position) === computeCrc(batches, position, position + sizeBytes)
+      if (!isIntact && !keepsCorrupt) throw this.#invalidBatchError('has a CRC mismatch')
+      this.#checkOrder(batches, position)
       if (!isIntact) this.corruptOffsets.push(this.endOffset)
       if (chunk === undefined || chunk.sizeBytes + sizeBytes > CHUNK_BYTES) {
-        sum(at)
-        chunk = this.#openChunk(isIntact ? readBaseTimestamp(batches, at) : -1)
+        updateCrc(position)
+        chunk = this.#openChunk(isIntact ? readBaseTimestamp(batches, position) : -1)
       }
-      const epoch = readLeaderEpoch(batches, at)
+      const epoch = readLeaderEpoch(batches, position)
       if (epoch !== this.#epochs.at(-1)?.epoch) this.#epochs.push({ epoch, startOffset: this.endOffset })
-      this.endOffset = readLastOffset(batches, at) + 1
+      this.endOffset = readLastOffset(batches, position) + 1
       this.sizeBytes += sizeBytes
       chunk.endOffset = this.endOffset
       chunk.sizeBytes += sizeBytes
       // A corrupt timestamp could block retention for ever.
-      if (isIntact) chunk.maxTimestampMs = Math.max(chunk.maxTimestampMs, readMaxTimestamp(batches, at))
-      if (!isControl(batches, at)) chunk.records += readRecordCount(batches, at)
+      if (isIntact) chunk.maxTimestampMs = Math.max(chunk.maxTimestampMs, readMaxTimestamp(batches, position))
+      if (!isControl(batches, position)) chunk.records += readRecordCount(batches, position)
     })
-    if (end !== batches.length) throw this.#invalid('is incomplete')
-    sum(end)
+    if (end !== batches.length) throw this.#invalidBatchError('is incomplete')
+    updateCrc(end)
     this.#parts.push(batches)
   }
 
@@ -106,45 +107,45 @@ export class SegmentObjectBuilder {
     }
   }
 
-  #checkOrder(batches: Buffer, at: number): void {
-    const overlaps = this.sizeBytes > 0 && readBaseOffset(batches, at) < this.endOffset
-    if (overlaps || readLastOffset(batches, at) < this.endOffset) throw this.#invalid('is out of order')
+  #checkOrder(batches: Buffer, position: number): void {
+    const overlaps = this.sizeBytes > 0 && readBaseOffset(batches, position) < this.endOffset
+    if (overlaps || readLastOffset(batches, position) < this.endOffset) throw this.#invalidBatchError('is out of order')
   }
 
-  #invalid(problem: string): StoreError {
+  #invalidBatchError(problem: string): StoreError {
     return new StoreError('corrupt', `the local batch at offset ${this.endOffset} ${problem}`)
   }
 
   #openChunk(firstTimestampMs: number): OpenChunk {
     const { endOffset, sizeBytes: position } = this
-    const empty = { sizeBytes: 0, crc: 0, maxTimestampMs: -1, records: 0, abortedRecords: 0 }
-    const chunk = { baseOffset: endOffset, endOffset, position, firstTimestampMs, ...empty }
+    const initialStats = { sizeBytes: 0, crc: 0, maxTimestampMs: -1, records: 0, abortedRecords: 0 }
+    const chunk = { baseOffset: endOffset, endOffset, position, firstTimestampMs, ...initialStats }
     this.#chunks.push(chunk)
     return chunk
   }
 
   #countAborted(aborted: readonly AbortedRange[]): void {
     const isAborted = abortedBatches(aborted)
-    let next = 0
+    let chunkIndex = 0
     for (const part of this.#parts) {
-      walkBatches(part, at => {
-        if (!isAborted(part, at)) return
-        while ((this.#chunks[next] as OpenChunk).endOffset <= readLastOffset(part, at)) next++
-        const chunk = this.#chunks[next] as OpenChunk
-        chunk.abortedRecords += readRecordCount(part, at)
+      walkBatches(part, position => {
+        if (!isAborted(part, position)) return
+        while ((this.#chunks[chunkIndex] as OpenChunk).endOffset <= readLastOffset(part, position)) chunkIndex++
+        const chunk = this.#chunks[chunkIndex] as OpenChunk
+        chunk.abortedRecords += readRecordCount(part, position)
       })
     }
   }
 }
 
 /** A test for the data batches of aborted transactions. Call it with batches in ascending order. */
-export function abortedBatches(aborted: readonly AbortedRange[]): (batches: Buffer, at: number) => boolean {
+export function abortedBatches(aborted: readonly AbortedRange[]): (batches: Buffer, position: number) => boolean {
   const latestFirst = aborted.toSorted((a, b) => b.lastOffset - a.lastOffset)
   const byProducer = Map.groupBy(latestFirst, range => range.producerId)
-  return (batches, at) => {
-    if (!isTransactional(batches, at) || isControl(batches, at)) return false
-    const ranges = byProducer.get(readProducerId(batches, at)) ?? []
-    const offset = readLastOffset(batches, at)
+  return (batches, position) => {
+    if (!isTransactional(batches, position) || isControl(batches, position)) return false
+    const ranges = byProducer.get(readProducerId(batches, position)) ?? []
+    const offset = readLastOffset(batches, position)
     while ((ranges.at(-1)?.lastOffset ?? offset) < offset) ranges.pop()
     return (ranges.at(-1)?.firstOffset ?? Number.POSITIVE_INFINITY) <= offset
   }

@@ -33,7 +33,7 @@ export function parseBootstrap(text: string, defaultPort: number = DEFAULT_PORT)
   return addresses
 }
 
-const PARTS =
+const ADDRESS_PATTERN =
   /^(?:([a-z][\w+.-]*):\/\/)?(?:\[((?=[^\]]*:)[0-9a-f:.]+(?:%[\w.-]+)?)\]|([^\s:/[\]@?#]*))(?::(\d{1,5}))?\/?$/i
 const BARE_IPV6 = /^[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*$/i
 /** After an IPv6 address without brackets, this suffix is ambiguous: a port, or the address's last group. */
@@ -42,11 +42,11 @@ const MAYBE_PORT = /:\d{4,5}$/
 const TLS_SCHEME = /^https$/i
 
 function parseAddress(text: string, defaultPort: number): Address {
-  if (BARE_IPV6.test(text) && !MAYBE_PORT.test(text)) return { host: loopbackOf(text), port: defaultPort }
-  const [, scheme = '', v6, name = '', port] = PARTS.exec(/^\d+$/.test(text) ? `:${text}` : text) ?? []
-  const address = { host: loopbackOf(v6 ?? name), port: port === undefined ? defaultPort : Number(port) }
-  const isNamed = v6 !== undefined || name !== '' || port !== undefined
-  if (!isNamed || address.port < 1 || address.port > 65_535) {
+  if (BARE_IPV6.test(text) && !MAYBE_PORT.test(text)) return { host: normalizeHost(text), port: defaultPort }
+  const [, scheme = '', v6, name = '', port] = ADDRESS_PATTERN.exec(/^\d+$/.test(text) ? `:${text}` : text) ?? []
+  const address = { host: normalizeHost(v6 ?? name), port: port === undefined ? defaultPort : Number(port) }
+  const hasHostOrPort = v6 !== undefined || name !== '' || port !== undefined
+  if (!hasHostOrPort || address.port < 1 || address.port > 65_535) {
     throw new TypeError(
       `'${text}' is not HOST:PORT with a port of 1 … 65535, such as 127.0.0.1:${defaultPort} or [::1]:${defaultPort}`
     )
@@ -57,8 +57,8 @@ function parseAddress(text: string, defaultPort: number): Address {
   return address
 }
 
-/** Host names are case-insensitive. */
-function loopbackOf(host: string): string {
-  const lower = host.toLowerCase()
-  return lower === '' ? LOOPBACK : (ANY_HOST.get(lower) ?? lower)
+/** Lowercases a host name, and maps an empty or wildcard host to the loopback address. */
+function normalizeHost(host: string): string {
+  const lowerHost = host.toLowerCase()
+  return lowerHost === '' ? LOOPBACK : (ANY_HOST.get(lowerHost) ?? lowerHost)
 }

@@ -43,7 +43,7 @@ export class ClusterClient {
   readonly #topics = new Map<string, TopicMetadata>()
   readonly #brokers = new Map<number, Address>()
   /** Addresses that accepted a connection before, so a later failure is not an advertised.listeners mistake. */
-  readonly #reached = new Set<string>()
+  readonly #reachedAddresses = new Set<string>()
   /** The addresses that `any` tries first. */
   #seeds: readonly Address[]
   /** The brokers of the latest metadata, which `forget` keeps. */
@@ -64,15 +64,15 @@ export class ClusterClient {
   /** A connection to any broker: a bootstrap address first, then those learned from metadata. */
   async any(lane = ''): Promise<Connection> {
     const candidates = [...this.#seeds, ...this.#brokers.values()]
-    let first: unknown
+    let firstError: unknown
     for (const address of candidates) {
       try {
         return await this.#connect(address, lane)
       } catch (error) {
-        first ??= error
+        firstError ??= error
       }
     }
-    throw first
+    throw firstError
   }
 
   /** Throws `advertised-unreachable` if the broker's advertised address has never accepted a connection. */
@@ -85,7 +85,7 @@ export class ClusterClient {
     try {
       return await this.#connect(address, lane)
     } catch (error) {
-      const isNew = error instanceof WireError && error.isContact && !this.#reached.has(formatAddress(address))
+      const isNew = error instanceof WireError && error.isContact && !this.#reachedAddresses.has(formatAddress(address))
       throw isNew && this.#metadataFrom !== null ? advertisedError(this.#metadataFrom, error) : error
     }
   }
@@ -119,8 +119,8 @@ export class ClusterClient {
 
   /** One topic's metadata, from the cache if possible. Throws BrokerError, such as UNKNOWN_TOPIC_OR_PARTITION. */
   async topic(name: string, options: { readonly createMissing?: boolean } = {}): Promise<TopicMetadata> {
-    const known = this.#topics.get(name)
-    if (known !== undefined) return known
+    const cachedTopic = this.#topics.get(name)
+    if (cachedTopic !== undefined) return cachedTopic
     const response = await this.metadata([name], options)
     const topic = response.topics.find(candidate => candidate.name === name)
     const errorCode = topic?.errorCode ?? Errors.UNKNOWN_TOPIC_OR_PARTITION.code
@@ -134,20 +134,20 @@ export class ClusterClient {
   /** One partition's metadata. Throws BrokerError if it does not exist or has no leader. */
   async leaderOf(topic: string, partition: number): Promise<PartitionMetadata> {
     const { partitions } = await this.topic(topic)
-    const found = partitions.find(candidate => candidate.partitionIndex === partition)
-    const what = `partition ${partition} of topic ${topic}`
-    if (found === undefined) {
+    const metadata = partitions.find(candidate => candidate.partitionIndex === partition)
+    const subject = `partition ${partition} of topic ${topic}`
+    if (metadata === undefined) {
       throw new BrokerError(
         Errors.UNKNOWN_TOPIC_OR_PARTITION,
-        what,
+        subject,
         `does not exist; the partition count is ${partitions.length}`
       )
     }
-    if (found.leaderId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, what)
-    return found
+    if (metadata.leaderId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, subject)
+    return metadata
   }
 
-  /** A connection to the partition's leader, on the given lane. Throws like `leaderOf` and `node`. */
+  /** Connects to the partition's leader. Each `lane` name has its own connection. Throws like `leaderOf` and `node`. */
   async leader(topic: string, partition: number, lane = ''): Promise<Leader> {
     const { leaderId, leaderEpoch } = await this.leaderOf(topic, partition)
     const { topicId } = await this.topic(topic)
@@ -180,10 +180,10 @@ export class ClusterClient {
    * broker that is down or does not respond, which may be its only bootstrap address.
    */
   avoid(address: Address): void {
-    const current = new Set([...this.#options.bootstrap, ...this.#lastBrokers].map(formatAddress))
+    const knownAddresses = new Set([...this.#options.bootstrap, ...this.#lastBrokers].map(formatAddress))
     const seeds = new Map([...this.#seeds, ...this.#lastBrokers].map(seed => [formatAddress(seed), seed]))
     if (seeds.delete(formatAddress(address))) seeds.set(formatAddress(address), address)
-    this.#seeds = [...seeds.values()].filter(seed => current.has(formatAddress(seed)))
+    this.#seeds = [...seeds.values()].filter(seed => knownAddresses.has(formatAddress(seed)))
   }
 
   /** Drops cached metadata. */
@@ -204,11 +204,11 @@ export class ClusterClient {
 
   async #connect(address: Address, lane: string): Promise<Connection> {
     const connection = await this.#pool.get(address, lane)
-    this.#reached.add(formatAddress(address))
+    this.#reachedAddresses.add(formatAddress(address))
     return connection
   }
 
   #wasNeverReachable(error: unknown): boolean {
-    return error instanceof WireError && error.isContact && !this.#reached.has(formatAddress(error.address))
+    return error instanceof WireError && error.isContact && !this.#reachedAddresses.has(formatAddress(error.address))
   }
 }

@@ -1,4 +1,4 @@
-// Keeps one connection per broker address and lane, so that slow requests do not delay others.
+// Pools broker connections by address and purpose, so that slow requests do not delay others.
 import { type Address, formatAddress } from './address.ts'
 import type { Connection } from './connection.ts'
 
@@ -19,36 +19,36 @@ export class ConnectionPool {
   /** The open connection, the one being opened, or a new one. Rejects with a WireError. */
   async get(address: Address, lane = ''): Promise<Connection> {
     const key = `${formatAddress(address)} ${lane}`
-    const known = this.#connections.get(key)
-    if (known !== undefined) {
-      const connection = await known
+    const pooledConnection = this.#connections.get(key)
+    if (pooledConnection !== undefined) {
+      const connection = await pooledConnection
       // Responses arrive in order, so a new request would wait too. TCP may take many minutes to detect a dead host.
       if (connection.isStalled) connection.destroy()
       if (connection.isOpen) return connection
       // Another caller may have replaced it while this one waited.
-      if (this.#connections.get(key) !== known) return this.get(address, lane)
+      if (this.#connections.get(key) !== pooledConnection) return this.get(address, lane)
     }
-    const opening = this.#open(address)
-    this.#connections.set(key, opening)
+    const pendingConnection = this.#open(address)
+    this.#connections.set(key, pendingConnection)
     try {
-      return await opening
+      return await pendingConnection
     } catch (error) {
-      if (this.#connections.get(key) === opening) this.#connections.delete(key)
+      if (this.#connections.get(key) === pendingConnection) this.#connections.delete(key)
       throw error
     }
   }
 
   /** Waits for in-flight requests, then closes. */
   async closeAll(): Promise<void> {
-    const all = [...this.#connections.values()]
+    const connections = [...this.#connections.values()]
     this.#connections.clear()
-    await Promise.allSettled(all.map(async opening => (await opening).close()))
+    await Promise.allSettled(connections.map(async pendingConnection => (await pendingConnection).close()))
   }
 
   /** Closes immediately and rejects in-flight requests. */
   async destroyAll(): Promise<void> {
-    const all = [...this.#connections.values()]
+    const connections = [...this.#connections.values()]
     this.#connections.clear()
-    await Promise.allSettled(all.map(async opening => (await opening).destroy()))
+    await Promise.allSettled(connections.map(async pendingConnection => (await pendingConnection).destroy()))
   }
 }

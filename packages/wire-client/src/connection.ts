@@ -42,7 +42,7 @@ export interface ConnectionOptions {
   readonly clientId: string
   /** The timeout for the TCP connect and version negotiation together. Default 10 s. */
   readonly connectTimeoutMs?: number
-  /** Default for `send`; 30 s unless given. */
+  /** The default timeout of `send`. Default 30 s. */
   readonly requestTimeoutMs?: number
   /** Maximum response size. Default 128 MiB. */
   readonly frameBytesMax?: number
@@ -141,9 +141,9 @@ export class Connection {
     const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
     const startedMs = clock.monotonicMs()
     const attempt = { address: options.address, timeoutMs, clock }
-    const plain = await (options.dial?.() ?? dial(attempt))
+    const tcpSocket = await (options.dial?.() ?? dial(attempt))
     const { tls = null, login = null } = options.security ?? {}
-    const socket = tls === null ? plain : await startTls(plain, tls, attempt)
+    const socket = tls === null ? tcpSocket : await startTls(tcpSocket, tls, attempt)
     const connection = new Connection(socket, options)
     try {
       await connection.#negotiate(Math.max(1, timeoutMs - (clock.monotonicMs() - startedMs)))
@@ -244,11 +244,11 @@ export class Connection {
   }
 
   #write(chunks: readonly Buffer[], done?: (error?: Error | null) => void): void {
-    const last = chunks.length - 1
-    if (last > 0) this.#socket.cork()
-    for (let index = 0; index < last; index++) this.#socket.write(chunks[index] as Buffer)
-    this.#socket.write(chunks[last] as Buffer, done)
-    if (last > 0) this.#socket.uncork()
+    const lastIndex = chunks.length - 1
+    if (lastIndex > 0) this.#socket.cork()
+    for (let index = 0; index < lastIndex; index++) this.#socket.write(chunks[index] as Buffer)
+    this.#socket.write(chunks[lastIndex] as Buffer, done)
+    if (lastIndex > 0) this.#socket.uncork()
   }
 
   #receive(chunk: Buffer): void {
@@ -263,7 +263,7 @@ export class Connection {
     }
   }
 
-  /** FrameError or DecodeError: nothing after these bytes can be understood. */
+  /** Fails the connection after a FrameError or DecodeError, because the rest of the stream cannot be parsed. */
   #failNotKafka(error: Error): void {
     this.#fail(notKafkaError(this.address, error.message, error))
   }
@@ -271,33 +271,33 @@ export class Connection {
   #handleResponse(frame: Buffer): void {
     if (frame.length < 4) throw new RangeError(`a response of ${frame.length} bytes has no correlation id`)
     const correlationId = frame.readInt32BE(0)
-    const pending = this.#inFlight.take(correlationId)
-    if (pending === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
+    const request = this.#inFlight.take(correlationId)
+    if (request === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
     this.#responseCount++
-    if (pending === null) return
+    if (request === null) return
     let body: unknown
     try {
-      body = decodeResponseBody(pending, frame)
+      body = decodeResponseBody(request, frame)
     } catch (error) {
-      pending.reject(notKafkaError(this.address, (error as Error).message, error))
+      request.reject(notKafkaError(this.address, (error as Error).message, error))
       throw error
     }
-    pending.resolve(body)
-    if (this.#inFlight.waitingCount === 0) this.#idle()
+    request.resolve(body)
+    if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }
 
   #expire(correlationId: number, timeoutMs: number): void {
-    const pending = this.#inFlight.abandon(correlationId)
-    if (pending !== null) pending.reject(requestTimeoutError(this.address, pending.api.name, timeoutMs))
-    if (this.#inFlight.waitingCount === 0) this.#idle()
+    const request = this.#inFlight.abandon(correlationId)
+    if (request !== null) request.reject(requestTimeoutError(this.address, request.api.name, timeoutMs))
+    if (this.#inFlight.waitingCount === 0) this.#notifyIdle()
   }
 
   #throwUnlessOpen(): void {
     if (this.#failure !== null) throw this.#failure
     if (this.#isClosing) throw this.#closedError()
     if (this.#inFlight.count >= IN_FLIGHT_MAX) {
-      const where = formatAddress(this.address)
-      const message = `${where} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
+      const addressText = formatAddress(this.address)
+      const message = `${addressText} has ${IN_FLIGHT_MAX} requests in flight; reduce concurrency`
       throw new WireError('overloaded', this.address, message)
     }
   }
@@ -305,13 +305,13 @@ export class Connection {
   #closedError(cause?: NodeJS.ErrnoException | null): WireError {
     if (this.#versions === null && !this.#isClosing) return closedEarlyError(this.address, cause)
     const reason = cause ? ` (${cause.code ?? cause.message})` : ''
-    const where = formatAddress(this.address)
+    const addressText = formatAddress(this.address)
     // A SASL listener closes the connection on the first request after ApiVersions, as does a stopping broker.
     const mayNeedSasl = !this.#isClosing && this.#responseCount === 1 && !this.#options.security?.login
     const hint = mayNeedSasl
       ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password'
       : ''
-    return new WireError('closed', this.address, `the connection to ${where} was closed${reason}${hint}`, cause)
+    return new WireError('closed', this.address, `the connection to ${addressText} was closed${reason}${hint}`, cause)
   }
 
   #fail(error: WireError): void {
@@ -319,10 +319,10 @@ export class Connection {
     this.#failure = error
     this.#socket.destroy()
     this.#inFlight.failAll(error)
-    this.#idle()
+    this.#notifyIdle()
   }
 
-  #idle(): void {
+  #notifyIdle(): void {
     this.#whenIdle?.resolve()
     this.#whenIdle = null
   }
@@ -348,11 +348,11 @@ interface ConnectAttempt {
 
 function dial(attempt: ConnectAttempt): Promise<net.Socket> {
   const { host, port } = attempt.address
-  return connected(net.connect({ host, port, noDelay: true }), 'connect', attempt)
+  return waitForHandshake(net.connect({ host, port, noDelay: true }), 'connect', attempt)
 }
 
 /** Waits for the TCP or the TLS handshake. Rejects with a WireError. */
-function connected(
+function waitForHandshake(
   socket: net.Socket,
   event: 'connect' | 'secureConnect',
   { address, timeoutMs, clock }: ConnectAttempt
@@ -394,5 +394,5 @@ export function tlsOptionsOf(
 async function startTls(socket: net.Socket, settings: ClientTls, attempt: ConnectAttempt): Promise<net.Socket> {
   const { default: tls } = await import('node:tls')
   const { host } = attempt.address
-  return connected(tls.connect({ socket, host, ...tlsOptionsOf(settings, host) }), 'secureConnect', attempt)
+  return waitForHandshake(tls.connect({ socket, host, ...tlsOptionsOf(settings, host) }), 'secureConnect', attempt)
 }

@@ -18,7 +18,7 @@ export type WireFailure =
   | 'tls'
   | 'authentication'
 
-const RETRIABLE: ReadonlySet<WireFailure> = new Set([
+const RETRIABLE_FAILURES: ReadonlySet<WireFailure> = new Set([
   'refused',
   'unreachable',
   'connect-timeout',
@@ -43,7 +43,7 @@ export class WireError extends Error {
 
   /** Whether the same request may succeed later, on a new connection. */
   get retriable(): boolean {
-    return RETRIABLE.has(this.failure)
+    return RETRIABLE_FAILURES.has(this.failure)
   }
 
   /** The connection was never established. */
@@ -54,18 +54,18 @@ export class WireError extends Error {
 
 /** Converts an error of `connect(2)` or the resolver into a WireError with a remedy. */
 export function connectError(address: Address, error: NodeJS.ErrnoException): WireError {
-  const where = formatAddress(address)
+  const addressText = formatAddress(address)
   const { code, message } = error
   const fail = (failure: WireFailure, text: string): WireError => new WireError(failure, address, text, error)
   if (code === 'ECONNREFUSED') {
     const remedy = 'start one with `streambus start`, or set --bootstrap HOST:PORT'
-    return fail('refused', `no broker listens on ${where} (connection refused); ${remedy}`)
+    return fail('refused', `no broker listens on ${addressText} (connection refused); ${remedy}`)
   }
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
     const remedy = 'check the spelling and the DNS'
     return fail('unresolved', `the host name ${address.host} cannot be resolved (${code}); ${remedy}`)
   }
-  return fail('unreachable', `${where} cannot be reached (${code ?? message}); check address, route and firewall`)
+  return fail('unreachable', `${addressText} cannot be reached (${code ?? message}); check address, route and firewall`)
 }
 
 /** The SYN got no reply: a firewall drops it, the host is down, or the backlog is full. */
@@ -96,14 +96,14 @@ export function loginError(address: Address, reason: string): WireError {
   return new WireError('authentication', address, `authentication failed at ${formatAddress(address)}: ${reason}`)
 }
 
-const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_UNTRUSTED/
+const UNTRUSTED_CA_CODES = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_UNTRUSTED/
 
 /** Describes a TLS handshake failure, with a remedy. */
 export function tlsError(address: Address, error: NodeJS.ErrnoException): WireError {
   const { code = '', message } = error
   const fail = (reason: string): WireError =>
     new WireError('tls', address, `TLS handshake with ${formatAddress(address)} failed: ${reason}`, error)
-  if (UNTRUSTED.test(code)) {
+  if (UNTRUSTED_CA_CODES.test(code)) {
     return fail('its certificate is signed by an untrusted CA: set ssl.ca.location')
   }
   if (code === 'CERT_HAS_EXPIRED') return fail("its certificate has expired: the broker's operator must renew it")
@@ -167,12 +167,12 @@ export class BrokerError extends Error {
   readonly errorName: string
   readonly retriable: boolean
 
-  /** `what` names the subject; `detail` is the broker's error message, if any. */
-  constructor(entry: ErrorEntry, what: string, detail?: string | null) {
+  /** `subject` names the affected resource. `detail` is the broker's error message, if any. */
+  constructor(entry: ErrorEntry, subject: string, detail?: string | null) {
     // Kafka sometimes sends an empty message.
     const text = detail || entry.message
     // Many broker messages already start with their subject.
-    super(`${text.startsWith(`${what} `) ? text : `${what}: ${text}`} (${entry.name})`)
+    super(`${text.startsWith(`${subject} `) ? text : `${subject}: ${text}`} (${entry.name})`)
     this.code = entry.code
     this.errorName = entry.name
     this.retriable = entry.retriable

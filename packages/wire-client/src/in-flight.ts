@@ -16,7 +16,7 @@ const CORRELATION_ID_MAX = 0x7fffffff
 export class InFlight {
   readonly #entries = new Map<number, PendingRequest | null>()
   #nextId = 0
-  #waiting = 0
+  #waitingCount = 0
 
   /** Includes timed-out requests whose response is outstanding. */
   get count(): number {
@@ -25,12 +25,12 @@ export class InFlight {
 
   /** Requests whose caller still awaits the response. */
   get waitingCount(): number {
-    return this.#waiting
+    return this.#waitingCount
   }
 
   /** The request whose response is due next has timed out. */
   get isOldestAbandoned(): boolean {
-    return this.count > this.#waiting && this.#entries.values().next().value === null
+    return this.count > this.#waitingCount && this.#entries.values().next().value === null
   }
 
   nextCorrelationId(): number {
@@ -39,40 +39,40 @@ export class InFlight {
     return id
   }
 
-  add(correlationId: number, pending: PendingRequest): void {
-    this.#entries.set(correlationId, pending)
-    this.#waiting++
+  add(correlationId: number, request: PendingRequest): void {
+    this.#entries.set(correlationId, request)
+    this.#waitingCount++
   }
 
   /** The waiting request, null for an abandoned one, undefined for an id that was never sent. */
   take(correlationId: number): PendingRequest | null | undefined {
-    const pending = this.#entries.get(correlationId)
-    if (pending === undefined) return undefined
+    const request = this.#entries.get(correlationId)
+    if (request === undefined) return undefined
     this.#entries.delete(correlationId)
-    if (pending === null) return null
-    this.#waiting--
-    pending.timer?.cancel()
-    return pending
+    if (request === null) return null
+    this.#waitingCount--
+    request.timer?.cancel()
+    return request
   }
 
   /** Marks a request as timed out, and returns it. */
   abandon(correlationId: number): PendingRequest | null {
-    const pending = this.#entries.get(correlationId) ?? null
-    if (pending === null) return null
+    const request = this.#entries.get(correlationId) ?? null
+    if (request === null) return null
     this.#entries.set(correlationId, null)
-    this.#waiting--
-    pending.timer?.cancel()
-    return pending
+    this.#waitingCount--
+    request.timer?.cancel()
+    return request
   }
 
   /** Rejects and removes all requests. */
   failAll(error: Error): void {
     const entries = [...this.#entries.values()]
     this.#entries.clear()
-    this.#waiting = 0
-    for (const pending of entries) {
-      pending?.timer?.cancel()
-      pending?.reject(error)
+    this.#waitingCount = 0
+    for (const request of entries) {
+      request?.timer?.cancel()
+      request?.reject(error)
     }
   }
 }

@@ -12,7 +12,7 @@ import { notKafkaError, WireError } from './errors.ts'
 
 const CORRELATION_ID_BYTES = 4
 
-/** What the peer advertises, by API key. */
+/** The version ranges that the peer advertises, by API key. */
 export type PeerVersions = ReadonlyMap<number, VersionRange>
 
 /**
@@ -42,8 +42,8 @@ export type SendApiVersions = (version: number) => Promise<ApiVersionsResponse>
 export async function negotiate(address: Address, send: SendApiVersions): Promise<PeerVersions> {
   let response = await send(NEGOTIATION_VERSION)
   if (response.errorCode === Errors.UNSUPPORTED_VERSION.code) {
-    const own = response.apiKeys.find(entry => entry.apiKey === apiVersionsApi.key)
-    response = await send(Math.max(0, Math.min(own?.maxVersion ?? 0, NEGOTIATION_VERSION)))
+    const apiVersionsRange = response.apiKeys.find(entry => entry.apiKey === apiVersionsApi.key)
+    response = await send(Math.max(0, Math.min(apiVersionsRange?.maxVersion ?? 0, NEGOTIATION_VERSION)))
   }
   if (response.errorCode !== 0) {
     throw notKafkaError(address, `ApiVersions failed with error ${response.errorCode}`)
@@ -69,9 +69,9 @@ export function unsupportedError(
   peer: PeerVersions
 ): WireError {
   const range = peer.get(api.key)
-  const theirs = range === undefined ? 'in no version' : `in versions ${range.min}–${range.max}`
-  const older = range === undefined || range.max < api.accepted.min ? 'broker' : 'client'
-  const ours = `${api.accepted.min}–${api.accepted.max}`
-  const text = `the broker at ${formatAddress(address)} supports ${api.name} ${theirs}, and this client versions ${ours}`
-  return new WireError('unsupported', address, `${text}; use a newer ${older}`)
+  const brokerVersions = range === undefined ? 'in no version' : `in versions ${range.min}–${range.max}`
+  const olderSide = range === undefined || range.max < api.accepted.min ? 'broker' : 'client'
+  const clientVersions = `${api.accepted.min}–${api.accepted.max}`
+  const text = `the broker at ${formatAddress(address)} supports ${api.name} ${brokerVersions}, and this client versions ${clientVersions}`
+  return new WireError('unsupported', address, `${text}; use a newer ${olderSide}`)
 }

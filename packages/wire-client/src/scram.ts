@@ -35,25 +35,27 @@ export async function loginByScram(
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest()
   const nonce = randomBytes(NONCE_BYTES).toString('base64')
   const clientFirstBare = `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}`
-  const first = (await exchange(Buffer.from(`n,,${clientFirstBare}`))).toString('utf8')
-  const [, fullNonce = '', salt = '', iterations = ''] = SERVER_FIRST.exec(first) ?? []
+  const serverFirstMessage = (await exchange(Buffer.from(`n,,${clientFirstBare}`))).toString('utf8')
+  const [, fullNonce = '', salt = '', iterations = ''] = SERVER_FIRST.exec(serverFirstMessage) ?? []
   if (!fullNonce.startsWith(nonce) || fullNonce === nonce || Number(iterations) > ITERATIONS_MAX) {
     throw new Error("the broker's first SCRAM message is invalid")
   }
-  const salted = await saltedPassword(mechanism, {
+  const saltedKey = await saltedPassword(mechanism, {
     password,
     salt: Buffer.from(salt, 'base64'),
     iterations: Number(iterations)
   })
   const withoutProof = `c=biws,r=${fullNonce}`
-  const authMessage = `${clientFirstBare},${first},${withoutProof}`
-  const clientKey = hmac(salted, 'Client Key')
+  const authMessage = `${clientFirstBare},${serverFirstMessage},${withoutProof}`
+  const clientKey = hmac(saltedKey, 'Client Key')
   const signature = hmac(createHash(hash).update(clientKey).digest(), authMessage)
-  const proof = Buffer.from(clientKey.map((byte, at) => byte ^ (signature[at] as number)))
-  const last = (await exchange(Buffer.from(`${withoutProof},p=${proof.toString('base64')}`))).toString('utf8')
-  const serverSignature = Buffer.from(/^v=([^,]+)/.exec(last)?.[1] ?? '', 'base64')
-  const expected = hmac(hmac(salted, 'Server Key'), authMessage)
-  if (serverSignature.length !== expected.length || !timingSafeEqual(serverSignature, expected)) {
+  const proof = Buffer.from(clientKey.map((byte, index) => byte ^ (signature[index] as number)))
+  const serverFinalMessage = (await exchange(Buffer.from(`${withoutProof},p=${proof.toString('base64')}`))).toString(
+    'utf8'
+  )
+  const serverSignature = Buffer.from(/^v=([^,]+)/.exec(serverFinalMessage)?.[1] ?? '', 'base64')
+  const expectedSignature = hmac(hmac(saltedKey, 'Server Key'), authMessage)
+  if (serverSignature.length !== expectedSignature.length || !timingSafeEqual(serverSignature, expectedSignature)) {
     throw new Error("the broker's SCRAM signature is invalid, so it may be an impostor")
   }
 }

@@ -1,6 +1,6 @@
 // A client's TLS and SASL settings.
 
-/** All in PEM format, except `pfx`. */
+/** A client's TLS settings. Certificates and keys are in PEM format, except `pfx`. */
 export interface ClientTls {
   /** Trusted CAs. Default: Node's bundled CAs. */
   readonly ca?: string

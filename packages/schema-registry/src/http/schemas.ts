@@ -12,9 +12,7 @@ const SCHEMAS_MAX = 1000
 
 export function schemaRoutes({ registry, probe }: RouteContext): readonly RegistryRoute[] {
   /** The versions that share an id; throws when there is none. */
-  const byId = async (
-    call: RouteRequest
-  ): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
+  const byId = async (call: RouteRequest): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
     const versions = readableVersions(versionsWithId(state, call.id(0), call.query.get('subject')), call)
     probe.schemaLookedUp(versions.length > 0)
@@ -54,8 +52,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     {
       method: 'GET',
       path: '/schemas/ids/:id/subjects',
-      handle: async call =>
-        call.page(visibleVersions((await byId(call)).versions, call).map(({ subject }) => subject))
+      handle: async call => call.page(visibleVersions((await byId(call)).versions, call).map(({ subject }) => subject))
     },
     {
       method: 'GET',

@@ -55,8 +55,8 @@ export class Flusher implements JournaledLog {
   /** The trigger of the fsync that follows the one in flight. */
   #nextTrigger: FlushTrigger = 'append'
   /** The times of the oldest unsynced write, and of the oldest write that the fsync in flight does not cover. */
-  #sinceMs = -1
-  #nextSinceMs = -1
+  #unsyncedSinceMs = -1
+  #nextUnsyncedSinceMs = -1
   #isRequested = false
   #isStopped = false
 
@@ -70,7 +70,7 @@ export class Flusher implements JournaledLog {
     this.name = options.name
     this.#journal = options.journal
     this.segment = options.source.activeSegment()
-    if (options.durableEndOffset === options.source.logEndOffset()) this.#allDurable()
+    if (options.durableEndOffset === options.source.logEndOffset()) this.#markAllDurable()
     // Bytes replayed from the journal are not fsynced in the segment file yet.
     if (this.#journal?.join(this) === true) this.segment.markUnsynced()
   }
@@ -87,13 +87,13 @@ export class Flusher implements JournaledLog {
 
   /** The time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
-    return this.#sinceMs
+    return this.#unsyncedSinceMs
   }
 
   /** Must be called after each write to the log. */
   wrote(nowMonotonicMs: number): void {
-    if (this.#sinceMs < 0) this.#sinceMs = nowMonotonicMs
-    if (this.#isRunning && this.#nextSinceMs < 0) this.#nextSinceMs = nowMonotonicMs
+    if (this.#unsyncedSinceMs < 0) this.#unsyncedSinceMs = nowMonotonicMs
+    if (this.#isRunning && this.#nextUnsyncedSinceMs < 0) this.#nextUnsyncedSinceMs = nowMonotonicMs
   }
 
   request(trigger: FlushTrigger): void {
@@ -114,17 +114,17 @@ export class Flusher implements JournaledLog {
    * Blocks until the active segment is durable. Listeners are notified with the next group commit. Throws DiskError.
    */
   syncNow(): void {
-    const target = this.#source.logEndOffset()
+    const targetOffset = this.#source.logEndOffset()
     const segment = this.#source.activeSegment()
-    if (this.#durable >= target && segment.isSynced) return
+    if (this.#durable >= targetOffset && segment.isSynced) return
     try {
       segment.syncNow()
     } catch (error) {
       this.#isStopped = true
       throw error
     }
-    this.#durable = target
-    this.#allDurable()
+    this.#durable = targetOffset
+    this.#markAllDurable()
   }
 
   /** Called after the log was durably truncated or reset to `endOffset`. */
@@ -134,7 +134,7 @@ export class Flusher implements JournaledLog {
     // An fsync in flight must not report truncated offsets as durable.
     this.#target = Math.min(this.#target, endOffset)
     this.untilBytes = -1
-    this.#allDurable()
+    this.#markAllDurable()
   }
 
   /** Invalidates the log's journal entries before a truncation, so that a replay cannot undo it. Throws DiskError. */
@@ -149,7 +149,7 @@ export class Flusher implements JournaledLog {
     this.segment = this.#source.activeSegment()
     this.fromBytes = 0
     this.untilBytes = 0
-    this.#allDurable()
+    this.#markAllDurable()
   }
 
   /** Stops starting fsyncs and notifying listeners. */
@@ -161,7 +161,7 @@ export class Flusher implements JournaledLog {
   extend(): void {
     if (!this.#isRequested) return
     this.#coverAll()
-    this.#nextSinceMs = -1
+    this.#nextUnsyncedSinceMs = -1
   }
 
   syncFile(): void {
@@ -191,23 +191,23 @@ export class Flusher implements JournaledLog {
     if (this.segment === this.#source.activeSegment()) {
       this.#coveredBytes = Math.max(this.#coveredBytes, this.untilBytes)
     }
-    this.#sinceMs = this.#nextSinceMs
-    this.#nextSinceMs = -1
+    this.#unsyncedSinceMs = this.#nextUnsyncedSinceMs
+    this.#nextUnsyncedSinceMs = -1
     // Start the next fsync first, so that it runs while the listeners send their responses.
     if (this.#isRequested) this.request(this.#nextTrigger)
   }
 
   notifyListeners(): void {
-    const durable = this.#durable
-    if (this.#isStopped || durable <= this.#notified) return
-    this.#notified = durable
-    for (const listener of this.#listeners) listener(durable)
+    const durableEndOffset = this.#durable
+    if (this.#isStopped || durableEndOffset <= this.#notified) return
+    this.#notified = durableEndOffset
+    for (const listener of this.#listeners) listener(durableEndOffset)
   }
 
-  #allDurable(): void {
+  #markAllDurable(): void {
     this.#coveredBytes = this.#source.activeSegment().sizeBytes
-    this.#sinceMs = -1
-    this.#nextSinceMs = -1
+    this.#unsyncedSinceMs = -1
+    this.#nextUnsyncedSinceMs = -1
   }
 
   #coverAll(): void {
@@ -234,23 +234,23 @@ const FLUSH_BEHIND_BYTES = 64 * 1024 * 1024
 export class UnsyncedWrites {
   #records = 0
   #bytes = 0
-  #sinceMs = -1
+  #unsyncedSinceMs = -1
 
   /** Counts a write. Returns true if a limit now requires an fsync. */
   add(records: number, bytes: number, nowMs: number, config: LogConfig): boolean {
-    if (this.#sinceMs < 0) this.#sinceMs = nowMs
+    if (this.#unsyncedSinceMs < 0) this.#unsyncedSinceMs = nowMs
     this.#records += records
     this.#bytes += bytes
     return this.#records >= config.flushMessages || this.#bytes >= FLUSH_BEHIND_BYTES || this.isDue(nowMs, config)
   }
 
   isDue(nowMs: number, config: LogConfig): boolean {
-    return this.#sinceMs >= 0 && nowMs - this.#sinceMs >= config.flushMs
+    return this.#unsyncedSinceMs >= 0 && nowMs - this.#unsyncedSinceMs >= config.flushMs
   }
 
   reset(): void {
     this.#records = 0
     this.#bytes = 0
-    this.#sinceMs = -1
+    this.#unsyncedSinceMs = -1
   }
 }

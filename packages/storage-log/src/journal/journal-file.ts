@@ -44,25 +44,25 @@ export class JournalFile {
   readonly #name: string
   #handle: DiskFile | null = null
   /** Whether the file's directory entry is durable. */
-  #isNameDurable: boolean
+  #isDirectoryEntryDurable: boolean
   #end: GenerationEnd
   #allocatedBytes: number
   /** The logs with entries in this generation, and those in the previous one, which counts until it is overwritten. */
-  #names: Set<string>
-  #formerNames: ReadonlySet<string> = new Set()
+  #logNames: Set<string>
+  #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
   #flushingCount = 0
 
-  constructor(disk: Disk, directory: string, found: RecoveredJournalFile) {
+  constructor(disk: Disk, directory: string, recoveredFile: RecoveredJournalFile) {
     this.#disk = disk
     this.#directory = directory
-    this.#name = found.file
-    this.#isNameDurable = found.endBytes > 0
-    this.#end = found
-    this.#allocatedBytes = found.endBytes
-    this.#names = new Set(found.names)
-    this.unopened = new Set(found.names)
-    this.#isReplaced = found.endBytes > 0
+    this.#name = recoveredFile.file
+    this.#isDirectoryEntryDurable = recoveredFile.endBytes > 0
+    this.#end = recoveredFile
+    this.#allocatedBytes = recoveredFile.endBytes
+    this.#logNames = new Set(recoveredFile.names)
+    this.unopened = new Set(recoveredFile.names)
+    this.#isReplaced = recoveredFile.endBytes > 0
   }
 
   /**
@@ -110,17 +110,17 @@ export class JournalFile {
 
   /** Whether the current generation has entries of the log. */
   hasInGeneration(name: string): boolean {
-    return this.#names.has(name)
+    return this.#logNames.has(name)
   }
 
   has(name: string): boolean {
-    return this.#names.has(name) || (!this.#isReplaced && this.#formerNames.has(name))
+    return this.#logNames.has(name) || (!this.#isReplaced && this.#previousLogNames.has(name))
   }
 
   /** Stops tracking these logs, whose entries were invalidated. */
   invalidate(names: readonly string[]): void {
     for (const name of names) {
-      this.#names.delete(name)
+      this.#logNames.delete(name)
       this.unopened.delete(name)
     }
     for (const log of this.unflushed) if (names.includes(log.name)) this.unflushed.delete(log)
@@ -129,9 +129,9 @@ export class JournalFile {
   /** Starts a new generation, which overwrites the file from its beginning. */
   begin(generation: number): void {
     this.#end = { generation, endBytes: 0, lastCrc: 0 }
-    this.#formerNames = this.#names
+    this.#previousLogNames = this.#logNames
     this.#isReplaced = false
-    this.#names = new Set()
+    this.#logNames = new Set()
   }
 
   /** Appends a frame. After a DiskError, the next frame is written at the same position. */
@@ -139,38 +139,38 @@ export class JournalFile {
     const handle = this.#open()
     const { generation, endBytes } = this.#end
     const { bytes, crc } = frame.finish(this.#end)
-    const until = endBytes + bytes.length
-    while (this.#allocatedBytes < until) {
+    const frameEnd = endBytes + bytes.length
+    while (this.#allocatedBytes < frameEnd) {
       const stepBytes = Math.min(Math.max(this.#allocatedBytes, PREALLOCATE_BYTES_MIN), PREALLOCATE_BYTES_MAX)
       handle.write([ZEROS.subarray(0, stepBytes)], this.#allocatedBytes)
       this.#allocatedBytes += stepBytes
     }
     handle.write([bytes], endBytes)
-    this.#end = { generation, endBytes: until, lastCrc: crc }
+    this.#end = { generation, endBytes: frameEnd, lastCrc: crc }
     for (const log of logs) {
-      this.#names.add(log.name)
+      this.#logNames.add(log.name)
       this.unflushed.add(log)
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    const isNameDurable = this.#isNameDurable
-    let [left, failed] = [isNameDurable ? 1 : 2, null as DiskError | null]
-    const ended = (error: DiskError | null): void => {
-      failed ??= error
-      if (--left > 0) return
-      this.#isNameDurable = true
-      this.#isReplaced = failed === null
-      done(failed)
+    const isDirectoryEntryDurable = this.#isDirectoryEntryDurable
+    let [pendingFsyncs, firstError] = [isDirectoryEntryDurable ? 1 : 2, null as DiskError | null]
+    const onSynced = (error: DiskError | null): void => {
+      firstError ??= error
+      if (--pendingFsyncs > 0) return
+      this.#isDirectoryEntryDurable = true
+      this.#isReplaced = firstError === null
+      done(firstError)
     }
-    this.#open().sync(ended)
-    if (!isNameDurable) this.#disk.syncDirectorySoon(this.#directory, ended)
+    this.#open().sync(onSynced)
+    if (!isDirectoryEntryDurable) this.#disk.syncDirectorySoon(this.#directory, onSynced)
   }
 
   syncNow(): void {
     this.#open().syncNow()
-    if (!this.#isNameDurable) this.#disk.syncDirectory(this.#directory)
-    this.#isNameDurable = true
+    if (!this.#isDirectoryEntryDurable) this.#disk.syncDirectory(this.#directory)
+    this.#isDirectoryEntryDurable = true
     this.#isReplaced = true
   }
 

@@ -16,7 +16,7 @@ const INVALIDATION = 0xffff_ffff
  */
 export const TOPIC_ID_ENTRY_OFFSET = -1
 
-/** Bytes of a segment file. */
+/** A byte range of a segment file, as recorded in the journal. */
 export interface JournalEntry {
   /** Name of the partition's directory. */
   readonly name: string
@@ -56,20 +56,24 @@ export class FrameBuilder {
   }
 
   /** Adds an entry with a byte range of a segment file. Throws DiskError. */
-  add(name: string, baseOffset: number, part: { readonly file: DiskFile; from: number; until: number }): void {
-    const length = part.until - part.from
-    const at = this.#addHead(name, { baseOffset, position: part.from, length })
-    this.#end = at + length
-    part.file.read(this.#buffer.subarray(at, this.#end), part.from)
+  add(name: string, baseOffset: number, range: { readonly file: DiskFile; from: number; until: number }): void {
+    const length = range.until - range.from
+    const byteOffset = this.#addEntryHeader(name, { baseOffset, position: range.from, length })
+    this.#end = byteOffset + length
+    range.file.read(this.#buffer.subarray(byteOffset, this.#end), range.from)
   }
 
   addIdentity(name: string, identity: Buffer): void {
-    const at = this.#addHead(name, { baseOffset: TOPIC_ID_ENTRY_OFFSET, position: 0, length: identity.length })
-    this.#end = at + identity.copy(this.#buffer, at)
+    const byteOffset = this.#addEntryHeader(name, {
+      baseOffset: TOPIC_ID_ENTRY_OFFSET,
+      position: 0,
+      length: identity.length
+    })
+    this.#end = byteOffset + identity.copy(this.#buffer, byteOffset)
   }
 
   addInvalidation(name: string): void {
-    this.#end = this.#addHead(name, { baseOffset: 0, position: 0, length: INVALIDATION })
+    this.#end = this.#addEntryHeader(name, { baseOffset: 0, position: 0, length: INVALIDATION })
   }
 
   /** Completes the frame. The returned bytes are valid until the next `begin`. */
@@ -84,15 +88,18 @@ export class FrameBuilder {
     return { bytes, crc }
   }
 
-  #addHead(name: string, { baseOffset, position, length }: { baseOffset: number; position: number; length: number }) {
+  #addEntryHeader(
+    name: string,
+    { baseOffset, position, length }: { baseOffset: number; position: number; length: number }
+  ) {
     const buffer = this.#buffer
-    const at = this.#end + ENTRY_HEADER_BYTES
-    const nameBytes = buffer.write(name, at)
+    const byteOffset = this.#end + ENTRY_HEADER_BYTES
+    const nameBytes = buffer.write(name, byteOffset)
     buffer.writeUInt16BE(nameBytes, this.#end)
     buffer.writeDoubleBE(baseOffset, this.#end + 2)
     buffer.writeUInt32BE(position, this.#end + 10)
     buffer.writeUInt32BE(length, this.#end + 14)
-    return at + nameBytes
+    return byteOffset + nameBytes
   }
 }
 
@@ -108,10 +115,11 @@ export function readGeneration(file: Buffer): Generation {
   let isCorrupt = false
   let end: GenerationEnd = { generation: 0, endBytes: 0, lastCrc: 0 }
   for (let frame = frameAt(file, 0); ; frame = frameAt(file, end.endBytes)) {
-    const isNext = end.endBytes === 0 || (frame?.generation === end.generation && frame.previousCrc === end.lastCrc)
-    if (frame === null || !isNext) {
+    const isSuccessor =
+      end.endBytes === 0 || (frame?.generation === end.generation && frame.previousCrc === end.lastCrc)
+    if (frame === null || !isSuccessor) {
       const generation = end.generation === 0 ? generationAt(file) : end.generation
-      frame = laterFrame(file, end.endBytes + 1, generation)
+      frame = findNextValidFrame(file, end.endBytes + 1, generation)
       if (frame === null) return { ...end, entries, isCorrupt }
       isCorrupt = true
     }
@@ -120,7 +128,7 @@ export function readGeneration(file: Buffer): Generation {
   }
 }
 
-interface FoundFrame {
+interface DecodedFrame {
   readonly at: number
   readonly bytes: Buffer
   readonly generation: number
@@ -133,7 +141,7 @@ function generationAt(file: Buffer): number {
   return file.length >= FRAME_HEADER_BYTES && file.readUInt32BE(0) === MAGIC ? file.readUIntBE(12, 6) : 0
 }
 
-function frameAt(file: Buffer, at: number): FoundFrame | null {
+function frameAt(file: Buffer, at: number): DecodedFrame | null {
   if (at + FRAME_HEADER_BYTES > file.length || file.readUInt32BE(at) !== MAGIC) return null
   const length = file.readUInt32BE(at + 8)
   if (length < FRAME_HEADER_BYTES || at + length > file.length) return null
@@ -144,27 +152,31 @@ function frameAt(file: Buffer, at: number): FoundFrame | null {
 }
 
 /** Finds the first valid frame of `generation` at or after byte `from`. */
-function laterFrame(file: Buffer, from: number, generation: number): FoundFrame | null {
+function findNextValidFrame(file: Buffer, from: number, generation: number): DecodedFrame | null {
   if (generation === 0) return null
-  for (let at = file.indexOf(MAGIC_BYTES, from); at >= 0; at = file.indexOf(MAGIC_BYTES, at + 1)) {
-    if (at + FRAME_HEADER_BYTES > file.length || file.readUIntBE(at + 12, 6) !== generation) continue
-    const frame = frameAt(file, at)
+  for (
+    let byteOffset = file.indexOf(MAGIC_BYTES, from);
+    byteOffset >= 0;
+    byteOffset = file.indexOf(MAGIC_BYTES, byteOffset + 1)
+  ) {
+    if (byteOffset + FRAME_HEADER_BYTES > file.length || file.readUIntBE(byteOffset + 12, 6) !== generation) continue
+    const frame = frameAt(file, byteOffset)
     if (frame !== null) return frame
   }
   return null
 }
 
 function addEntries(entries: JournalEntry[], frame: Buffer): void {
-  for (let at = FRAME_HEADER_BYTES; at < frame.length; ) {
-    const nameEnd = at + ENTRY_HEADER_BYTES + frame.readUInt16BE(at)
-    const length = frame.readUInt32BE(at + 14)
+  for (let byteOffset = FRAME_HEADER_BYTES; byteOffset < frame.length; ) {
+    const nameEnd = byteOffset + ENTRY_HEADER_BYTES + frame.readUInt16BE(byteOffset)
+    const length = frame.readUInt32BE(byteOffset + 14)
     const end = length === INVALIDATION ? nameEnd : nameEnd + length
     entries.push({
-      name: frame.toString('utf8', at + ENTRY_HEADER_BYTES, nameEnd),
-      baseOffset: frame.readDoubleBE(at + 2),
-      position: frame.readUInt32BE(at + 10),
+      name: frame.toString('utf8', byteOffset + ENTRY_HEADER_BYTES, nameEnd),
+      baseOffset: frame.readDoubleBE(byteOffset + 2),
+      position: frame.readUInt32BE(byteOffset + 10),
       bytes: length === INVALIDATION ? null : frame.subarray(nameEnd, end)
     })
-    at = end
+    byteOffset = end
   }
 }

@@ -23,10 +23,10 @@ export class Journal {
   readonly #directory: string
   readonly #onBegin: () => void
   readonly #frame = new FrameBuilder()
-  readonly #identities = new WeakMap<JournaledLog, Buffer>()
+  readonly #topicIds = new WeakMap<JournaledLog, Buffer>()
   #current: JournalFile
   #other: JournalFile
-  #waiting: JournaledLog[] = []
+  #queuedLogs: JournaledLog[] = []
   #defer = (write: () => void): void => write()
   /** A frame is scheduled or being fsynced. */
   #isBusy = false
@@ -68,12 +68,12 @@ export class Journal {
   enqueue(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
     const isNew = !this.#current.unflushed.has(log)
-    const heldCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#waiting.length
-    if (isNew && heldCount >= this.#logsMax) {
+    const journaledLogCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#queuedLogs.length
+    if (isNew && journaledLogCount >= this.#logsMax) {
       this.rotate()
       return false
     }
-    this.#waiting.push(log)
+    this.#queuedLogs.push(log)
     if (this.#isBusy) return true
     this.#isBusy = true
     this.#defer(() => this.#write())
@@ -82,7 +82,7 @@ export class Journal {
 
   /** Unregisters a closed log, and cancels its queued flush. */
   leave(log: JournaledLog): void {
-    this.#waiting = this.#waiting.filter(each => each !== log)
+    this.#queuedLogs = this.#queuedLogs.filter(queuedLog => queuedLog !== log)
     this.#current.unflushed.delete(log)
     this.#other.unflushed.delete(log)
   }
@@ -97,16 +97,16 @@ export class Journal {
    * Throws DiskError.
    */
   invalidate(names: readonly string[]): void {
-    const held = this.#waiting.filter(({ name }) => names.includes(name))
-    this.#waiting = this.#waiting.filter(log => !held.includes(log))
-    for (const log of held) log.syncFile()
-    const known = names.filter(name => this.has(name))
-    if (known.length === 0) return
-    this.#frame.begin(known.reduce((sum, name) => sum + entryBytes(name, 0), 0))
-    for (const name of known) this.#frame.addInvalidation(name)
+    const queuedLogs = this.#queuedLogs.filter(({ name }) => names.includes(name))
+    this.#queuedLogs = this.#queuedLogs.filter(log => !queuedLogs.includes(log))
+    for (const log of queuedLogs) log.syncFile()
+    const journaledNames = names.filter(name => this.has(name))
+    if (journaledNames.length === 0) return
+    this.#frame.begin(journaledNames.reduce((sum, name) => sum + entryBytes(name, 0), 0))
+    for (const name of journaledNames) this.#frame.addInvalidation(name)
     this.#current.write(this.#frame, [])
     this.#current.syncNow()
-    for (const file of [this.#current, this.#other]) file.invalidate(known)
+    for (const file of [this.#current, this.#other]) file.invalidate(journaledNames)
   }
 
   /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
@@ -120,11 +120,11 @@ export class Journal {
    */
   async flushLogs(): Promise<void> {
     const logs = new Set([...this.#current.unflushed, ...this.#other.unflushed])
-    const flushed = Array.from(
+    const flushes = Array.from(
       logs,
       log => new Promise<void>(resolve => log.flushSegment(() => resolve()) || resolve())
     )
-    await Promise.all(flushed)
+    await Promise.all(flushes)
   }
 
   /**
@@ -144,11 +144,11 @@ export class Journal {
     this.#other.flushLogs()
     // The other file may invalidate entries of this file's old generation, so it must stay until that is overwritten.
     if (!this.#current.isReplaced || this.#other.unflushed.size > 0 || !this.#flushUnopened(this.#other)) return
-    const full = this.#current
+    const previousFile = this.#current
     this.#current = this.#other
-    this.#other = full
-    this.#current.begin(full.generation + 1)
-    full.flushLogs()
+    this.#other = previousFile
+    this.#current.begin(previousFile.generation + 1)
+    previousFile.flushLogs()
   }
 
   /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
@@ -167,8 +167,8 @@ export class Journal {
 
   #write(): void {
     if (this.#isRotationDue) this.#rotate()
-    this.#extendWaiting()
-    const logs = this.#waiting.splice(0, this.#countForFrame())
+    this.#extendQueuedEntries()
+    const logs = this.#queuedLogs.splice(0, this.#countForFrame())
     this.#isBusy = logs.length > 0
     if (logs.length === 0) return
     try {
@@ -190,27 +190,27 @@ export class Journal {
   }
 
   /** Extends each queued entry by its log's newer writes. A log that exceeds the entry limit fsyncs its own segment. */
-  #extendWaiting(): void {
-    for (const log of this.#waiting) log.extend()
-    if (this.#waiting.every(fitsEntry)) return
-    const large = this.#waiting.filter(log => !fitsEntry(log))
-    this.#waiting = this.#waiting.filter(fitsEntry)
+  #extendQueuedEntries(): void {
+    for (const log of this.#queuedLogs) log.extend()
+    if (this.#queuedLogs.every(fitsEntry)) return
+    const large = this.#queuedLogs.filter(log => !fitsEntry(log))
+    this.#queuedLogs = this.#queuedLogs.filter(fitsEntry)
     for (const log of large) log.syncFile()
   }
 
   #countForFrame(): number {
     let bytes = 0
-    const over = this.#waiting.findIndex(log => (bytes += bytesOf(log)) > FRAME_BYTES_MAX)
-    return over < 0 ? this.#waiting.length : over
+    const overflowIndex = this.#queuedLogs.findIndex(log => (bytes += bytesOf(log)) > FRAME_BYTES_MAX)
+    return overflowIndex < 0 ? this.#queuedLogs.length : overflowIndex
   }
 
   /** Writes a frame. Returns false if this file is full and the other cannot be reused yet. Throws DiskError. */
   #writeFrame(logs: readonly JournaledLog[]): boolean {
-    this.#build(logs)
+    this.#buildFrame(logs)
     if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
       this.#rotate()
       if (this.#current.endBytes > 0) return false
-      this.#build(logs)
+      this.#buildFrame(logs)
     }
     if (!this.#isBegun) this.#onBegin()
     this.#isBegun = true
@@ -219,27 +219,27 @@ export class Journal {
   }
 
   /** Builds a frame. A log's first entry in a generation is preceded by its topic id. Throws DiskError. */
-  #build(logs: readonly JournaledLog[]): void {
-    const identities = new Map<string, Buffer>()
+  #buildFrame(logs: readonly JournaledLog[]): void {
+    const topicIds = new Map<string, Buffer>()
     let bytes = 0
     for (const log of logs) {
       const { name } = log
-      const identity = this.#current.hasInGeneration(name) ? null : this.#identityOf(log)
-      if (identity !== null) identities.set(name, identity)
-      bytes += bytesOf(log) + (identity === null ? 0 : entryBytes(name, identity.length))
+      const topicId = this.#current.hasInGeneration(name) ? null : this.#topicIdOf(log)
+      if (topicId !== null) topicIds.set(name, topicId)
+      bytes += bytesOf(log) + (topicId === null ? 0 : entryBytes(name, topicId.length))
     }
     this.#frame.begin(bytes)
-    for (const [name, identity] of identities) this.#frame.addIdentity(name, identity)
+    for (const [name, topicId] of topicIds) this.#frame.addIdentity(name, topicId)
     for (const { name, segment, fromBytes: from, untilBytes: until } of logs) {
       this.#frame.add(name, segment.baseOffset, { file: segment.handle, from, until })
     }
   }
 
-  /** A log keeps its topic id while it is open. Throws DiskError. */
-  #identityOf(log: JournaledLog): Buffer | null {
-    const identity = this.#identities.get(log) ?? readTopicIdBytes(this.#disk, `${this.#directory}/${log.name}`)
-    if (identity !== null) this.#identities.set(log, identity)
-    return identity
+  /** Returns the log's topic id, which is cached because it cannot change while the log is open. Throws DiskError. */
+  #topicIdOf(log: JournaledLog): Buffer | null {
+    const topicId = this.#topicIds.get(log) ?? readTopicIdBytes(this.#disk, `${this.#directory}/${log.name}`)
+    if (topicId !== null) this.#topicIds.set(log, topicId)
+    return topicId
   }
 
   #fallBackToSegmentSync(logs: readonly JournaledLog[]): void {

@@ -36,7 +36,7 @@ export type RecoveredJournalFiles = readonly [RecoveredJournalFile, RecoveredJou
  */
 export function replayJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const { files, parts } = readJournal(disk, directory)
-  for (const [name, entries] of parts) restore(disk, `${directory}/${name}`, entries)
+  for (const [name, entries] of parts) replayEntries(disk, `${directory}/${name}`, entries)
   const [, newer] = files
   // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
   if (newer.endBytes > 0) rewriteAndSync(disk, `${directory}/${newer.file}`, newer.endBytes)
@@ -67,28 +67,28 @@ export function readJournal(
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
   /** Logs whose entries at this point of the journal belong to another topic than their directory. */
-  const replaced = new Set<string>()
+  const replacedLogs = new Set<string>()
   for (const { entries, names } of files) {
     for (const entry of entries) {
       const { name, bytes } = entry
       if (bytes === null) {
         parts.delete(name)
-        replaced.delete(name)
-        for (const each of files) each.names.delete(name)
+        replacedLogs.delete(name)
+        for (const journalFile of files) journalFile.names.delete(name)
         continue
       }
       names.add(name)
       if (entry.baseOffset !== TOPIC_ID_ENTRY_OFFSET) {
-        if (!replaced.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
+        if (!replacedLogs.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
       } else if (isOtherTopic(disk, `${directory}/${name}`, bytes)) {
         parts.delete(name)
-        replaced.add(name)
-      } else replaced.delete(name)
+        replacedLogs.add(name)
+      } else replacedLogs.delete(name)
     }
   }
   // On a case-insensitive file system, the name of a deleted topic may lead to the directory of another one.
-  const present = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
-  for (const name of parts.keys()) if (!present.has(name)) parts.delete(name)
+  const existingNames = new Set(parts.size === 0 ? [] : disk.list(directory).map(({ name }) => name))
+  for (const name of parts.keys()) if (!existingNames.has(name)) parts.delete(name)
   return { files, parts }
 }
 
@@ -96,19 +96,19 @@ const EMPTY = Buffer.alloc(0)
 
 /** Deletes the journal files once no log needs them. Durable when it returns. Throws DiskError. */
 export function removeJournal(disk: Disk, directory: string): RecoveredJournalFiles {
-  const found = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
+  const existingPaths = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
   const generationOf = (path: string): number => readGeneration(readWhole(disk, path)).generation
   // Delete the newer file last, because it may invalidate entries in the older one.
-  if (found.length > 1) found.sort((a, b) => generationOf(a) - generationOf(b))
-  for (const path of found) {
+  if (existingPaths.length > 1) existingPaths.sort((a, b) => generationOf(a) - generationOf(b))
+  for (const path of existingPaths) {
     disk.unlink(path)
     disk.syncDirectory(directory)
   }
   const [first, second] = JOURNAL_FILES
-  const nothing = { generation: 0, endBytes: 0, lastCrc: 0, isCorrupt: false }
+  const emptyGeneration = { generation: 0, endBytes: 0, lastCrc: 0, isCorrupt: false }
   return [
-    { ...nothing, file: first, names: new Set() },
-    { ...nothing, file: second, names: new Set() }
+    { ...emptyGeneration, file: first, names: new Set() },
+    { ...emptyGeneration, file: second, names: new Set() }
   ]
 }
 
@@ -116,14 +116,14 @@ export function removeJournal(disk: Disk, directory: string): RecoveredJournalFi
  * Replays one log's entries into its last segment; earlier segments were fsynced when they rolled. A missing directory
  * means that the partition was deleted. If the last segment is missing, the log is corrupt and is left unchanged.
  */
-function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
+function replayEntries(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
   const last = lastSegment(disk, directory)
   if (last === null || entries.some(({ baseOffset }) => baseOffset > last.baseOffset)) return
-  const parts = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
-  if (parts.length === 0) return
+  const segmentEntries = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
+  if (segmentEntries.length === 0) return
   const file = openForReplay(disk, last.path)
   try {
-    for (const { bytes, position } of withoutStale(file, parts)) {
+    for (const { bytes, position } of withoutStale(file, segmentEntries)) {
       // An entry always starts within or right after durable data. A shorter file was replaced, so skip the entry.
       if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
     }
@@ -132,7 +132,10 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   }
 }
 
-/** Skipping the file would lose its journaled records: the journal is reused, and a later attempt may open the log. */
+/**
+ * Opens a segment for replay, or throws. Skipping the segment would lose its journaled records, because the journal is
+ * reused and a later attempt may open the log.
+ */
 function openForReplay(disk: Disk, path: string): DiskFile {
   try {
     return disk.open(path)

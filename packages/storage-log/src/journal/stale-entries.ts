@@ -5,21 +5,21 @@ import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
 import type { JournalEntry } from './journal-frame.ts'
 
-/** Topic ids are random: two that differ in so few of their 22 characters are one id with corrupt bytes. */
+/** Topic ids are random, so two that differ in at most this many of 22 characters are the same id, corrupted. */
 const CORRUPT_CHARACTERS_MAX = 4
 
 /** Reads the topic id, which distinguishes partitions of the same name. Null if there is none. Throws DiskError. */
 export function readTopicIdBytes(disk: Disk, directory: string): Buffer | null {
   const topicId = readTopicId(disk, directory)
-  // The journal caches it, and a slice of Node's buffer pool would keep the whole pool alive.
+  // Avoid Node's buffer pool: the journal caches the id, and a pooled slice would keep the whole pool alive.
   return topicId === null ? null : Buffer.alloc(topicId.length, topicId)
 }
 
 /** Whether `directory` is known to belong to another topic than the entries with this identity. Throws DiskError. */
 export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): boolean {
   try {
-    const stored = readTopicIdBytes(disk, directory) ?? identity
-    return stored.filter((byte, at) => byte !== identity[at]).length > CORRUPT_CHARACTERS_MAX
+    const storedTopicId = readTopicIdBytes(disk, directory) ?? identity
+    return storedTopicId.filter((byte, index) => byte !== identity[index]).length > CORRUPT_CHARACTERS_MAX
   } catch (error) {
     // An unreadable partition will go offline, but must not fail the replay of the others.
     if (!(error instanceof DiskError) || isResourceExhausted(error)) throw error
@@ -34,8 +34,8 @@ export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): b
  */
 export function withoutStale(file: DiskFile, entries: readonly JournalEntry[]): readonly JournalEntry[] {
   const conflicts = entries.map(entry => firstConflict(file, entry))
-  const valid = inValidBatches(file, conflicts)
-  let firstValid = conflicts.findLastIndex(position => valid.has(position)) + 1
+  const validPositions = positionsInValidBatches(file, conflicts)
+  let firstValid = conflicts.findLastIndex(position => validPositions.has(position)) + 1
   while (firstValid > 0 && entries[firstValid]?.position === endOf(entries[firstValid - 1] as JournalEntry))
     firstValid++
   return entries.slice(firstValid)
@@ -45,25 +45,26 @@ function endOf({ position, bytes }: JournalEntry): number {
   return position + (bytes?.length ?? 0)
 }
 
-/** The first position where the file has a byte that is neither the entry's nor zero; −1: none. */
+/** The first position at which the file's byte is non-zero and differs from the entry's, or −1 if there is none. */
 function firstConflict(file: DiskFile, { position, bytes }: JournalEntry): number {
   if (bytes === null) return -1
-  const stored = Buffer.alloc(bytes.length)
-  if (file.read(stored, position) === 0 || stored.equals(bytes)) return -1
-  const at = stored.findIndex((byte, i) => byte !== 0 && byte !== bytes[i])
-  return at < 0 ? -1 : position + at
+  const storedBytes = Buffer.alloc(bytes.length)
+  if (file.read(storedBytes, position) === 0 || storedBytes.equals(bytes)) return -1
+  const index = storedBytes.findIndex((byte, i) => byte !== 0 && byte !== bytes[i])
+  return index < 0 ? -1 : position + index
 }
 
 /** Returns the positions that are inside a batch with a valid CRC. */
-function inValidBatches(file: DiskFile, positions: readonly number[]): ReadonlySet<number> {
-  const valid = new Set<number>()
-  const left = positions.filter(position => position >= 0).sort((a, b) => b - a)
-  if (left.length === 0) return valid
+function positionsInValidBatches(file: DiskFile, positions: readonly number[]): ReadonlySet<number> {
+  const validPositions = new Set<number>()
+  const remainingPositions = positions.filter(position => position >= 0).sort((a, b) => b - a)
+  if (remainingPositions.length === 0) return validPositions
   const scanner = new BatchScanner(file, { from: 0, until: file.sizeBytes(), chunkBytes: SCAN_CHUNK_BYTES })
-  while (left.length > 0 && scanner.next() === 'batch') {
+  while (remainingPositions.length > 0 && scanner.next() === 'batch') {
     const end = scanner.position + scanner.batch.sizeBytes
-    const inside = left.splice(left.findLastIndex(position => position >= end) + 1)
-    if (inside.length > 0 && scanner.hasValidCrc()) for (const position of inside) valid.add(position)
+    const batchPositions = remainingPositions.splice(remainingPositions.findLastIndex(position => position >= end) + 1)
+    if (batchPositions.length > 0 && scanner.hasValidCrc())
+      for (const position of batchPositions) validPositions.add(position)
   }
-  return valid
+  return validPositions
 }

@@ -1,6 +1,6 @@
 // The sparse index of a segment that maps offsets to file positions (.index).
 const ENTRY_BYTES = 8
-const FIRST_CAPACITY = 16
+const INITIAL_CAPACITY = 16
 
 /**
  * Sparse map from offsets to file positions of one segment, held in memory and written out when the segment closes.
@@ -31,10 +31,10 @@ export class OffsetIndex {
   }
 
   append(relativeOffset: number, position: number): void {
-    const at = this.#count * 2
-    if (at === this.#pairs.length) this.#pairs = grown(this.#pairs, at)
-    this.#pairs[at] = relativeOffset
-    this.#pairs[at + 1] = position
+    const slot = this.#count * 2
+    if (slot === this.#pairs.length) this.#pairs = growArray(this.#pairs, slot)
+    this.#pairs[slot] = relativeOffset
+    this.#pairs[slot + 1] = position
     this.#count++
   }
 
@@ -57,11 +57,11 @@ export class OffsetIndex {
     this.#count = 0
   }
 
-  /** Encodes the entries from `first` on in the file format. */
-  encode(first = 0): Buffer {
-    const bytes = Buffer.allocUnsafe((this.#count - first) * ENTRY_BYTES)
-    for (let i = first * 2; i < this.#count * 2; i++)
-      bytes.writeInt32BE(this.#pairs[i] as number, i * 4 - first * ENTRY_BYTES)
+  /** Encodes the entries from `firstEntry` on in the file format. */
+  encode(firstEntry = 0): Buffer {
+    const bytes = Buffer.allocUnsafe((this.#count - firstEntry) * ENTRY_BYTES)
+    for (let i = firstEntry * 2; i < this.#count * 2; i++)
+      bytes.writeInt32BE(this.#pairs[i] as number, i * 4 - firstEntry * ENTRY_BYTES)
     return bytes
   }
 
@@ -71,18 +71,18 @@ export class OffsetIndex {
    */
   decode(bytes: Buffer, segmentBytes: number): void {
     const pairs = new Int32Array(Math.floor(bytes.length / ENTRY_BYTES) * 2)
-    let used = 0
-    for (; used < pairs.length; used += 2) {
-      const offset = bytes.readInt32BE(used * 4)
-      const position = bytes.readInt32BE(used * 4 + 4)
+    let usedSlots = 0
+    for (; usedSlots < pairs.length; usedSlots += 2) {
+      const offset = bytes.readInt32BE(usedSlots * 4)
+      const position = bytes.readInt32BE(usedSlots * 4 + 4)
       const isIncreasing =
-        used === 0 || (offset > (pairs[used - 2] as number) && position > (pairs[used - 1] as number))
+        usedSlots === 0 || (offset > (pairs[usedSlots - 2] as number) && position > (pairs[usedSlots - 1] as number))
       if (!isIncreasing || offset < 0 || position < 0 || position >= segmentBytes) break
-      pairs[used] = offset
-      pairs[used + 1] = position
+      pairs[usedSlots] = offset
+      pairs[usedSlots + 1] = position
     }
     this.#pairs = pairs
-    this.#count = used / 2
+    this.#count = usedSlots / 2
   }
 
   #floor(target: number, column: 0 | 1): number {
@@ -97,8 +97,8 @@ export class OffsetIndex {
   }
 }
 
-function grown(pairs: Int32Array<ArrayBuffer>, used: number): Int32Array<ArrayBuffer> {
-  const next = new Int32Array(Math.max(FIRST_CAPACITY, used * 2))
-  next.set(pairs)
-  return next
+function growArray(pairs: Int32Array<ArrayBuffer>, usedSlots: number): Int32Array<ArrayBuffer> {
+  const largerArray = new Int32Array(Math.max(INITIAL_CAPACITY, usedSlots * 2))
+  largerArray.set(pairs)
+  return largerArray
 }

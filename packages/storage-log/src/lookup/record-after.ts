@@ -1,4 +1,4 @@
-// Finds the first record from an offset on that a consumer can still receive, for measuring consumer lag.
+// Finds the first consumer-visible record at or after an offset, for measuring consumer lag.
 import type { BatchScanner } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
@@ -48,40 +48,45 @@ export interface Unread {
 
 /**
  * Finds the first consumer-visible record in [fromOffset, untilOffset), skipping markers and aborted records. It costs
- * an index lookup and one batch read, or no read if `earlier` is still valid. Throws LogCorrupt, DiskError,
+ * an index lookup and one batch read, or no read if `previousResult` is still valid. Throws LogCorrupt, DiskError,
  * SegmentOffline.
  */
-export function findUnread(log: SearchedLog, search: UnreadSearch, earlier: Unread | null = null): Unread {
-  const known = earlier !== null && coversStart(earlier, search) ? earlier : null
-  const from = Math.max(search.fromOffset, known?.nextOffset ?? 0, log.logStartOffset)
+export function findUnread(log: SearchedLog, search: UnreadSearch, previousResult: Unread | null = null): Unread {
+  const cachedResult = previousResult !== null && coversStart(previousResult, search) ? previousResult : null
+  const from = Math.max(search.fromOffset, cachedResult?.nextOffset ?? 0, log.logStartOffset)
   return log.lookUp(segments => {
-    if (known !== null && isStillValid(known, search, { segments, logStartOffset: log.logStartOffset })) return known
+    if (cachedResult !== null && isStillValid(cachedResult, search, { segments, logStartOffset: log.logStartOffset }))
+      return cachedResult
     return new UnreadScan(log, segments, search).run(from)
   })
 }
 
 /** Whether the earlier search covers the new start offset. If the high watermark fell, the records may differ. */
-function coversStart(earlier: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
-  return fromOffset >= earlier.fromOffset && fromOffset <= earlier.nextOffset && untilOffset >= earlier.untilOffset
+function coversStart(previousResult: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
+  return (
+    fromOffset >= previousResult.fromOffset &&
+    fromOffset <= previousResult.nextOffset &&
+    untilOffset >= previousResult.untilOffset
+  )
 }
 
 function isStillValid(
-  known: Unread,
+  cachedResult: Unread,
   search: UnreadSearch,
-  now: { segments: SegmentView; logStartOffset: number }
+  logState: { segments: SegmentView; logStartOffset: number }
 ): boolean {
-  const { record, untilOffset } = known
-  if (record === null) return known.nextOffset === search.untilOffset
-  if (record.offset < now.logStartOffset) return false
-  if (now.segments.all[now.segments.floorIndex(record.offset)] !== known.segment) return false
-  return known.isDecided || untilOffset === search.untilOffset
+  const { record, untilOffset } = cachedResult
+  if (record === null) return cachedResult.nextOffset === search.untilOffset
+  if (record.offset < logState.logStartOffset) return false
+  if (logState.segments.all[logState.segments.floorIndex(record.offset)] !== cachedResult.segment) return false
+  return cachedResult.isDecided || untilOffset === search.untilOffset
 }
 
 class UnreadScan {
   readonly #log: SearchedLog
   readonly #segments: SegmentView
   readonly #search: UnreadSearch
-  #aborted: AbortedRanges | null = null
+  #abortedRanges: AbortedRanges | null = null
   #batchesLeft: number
   #sawTransactions = false
 
@@ -96,8 +101,8 @@ class UnreadScan {
     const { untilOffset } = this.#search
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       if ((this.#segments.all[i] as Segment).baseOffset >= untilOffset) break
-      const found = this.#scanSegment(this.#segments.use(i), from)
-      if (found !== null) return found
+      const result = this.#scanSegment(this.#segments.use(i), from)
+      if (result !== null) return result
     }
     return this.#notFoundBelow(untilOffset)
   }
@@ -111,7 +116,7 @@ class UnreadScan {
       if (batch.lastOffset < from) continue
       if (batch.baseOffset >= untilOffset) return this.#notFoundBelow(untilOffset)
       if (this.#batchesLeft-- <= 0) return this.#notFoundBelow(Math.max(from, batch.baseOffset))
-      const record = this.#isReadable(batch) ? firstSince(segment, scanner, from) : null
+      const record = this.#isReadable(batch) ? firstRecordFrom(segment, scanner, from) : null
       if (record === null) continue
       if (record.offset >= untilOffset) return this.#notFoundBelow(untilOffset)
       const isDecided = !batch.isTransactional || batch.lastOffset < lastStableOffset
@@ -126,18 +131,26 @@ class UnreadScan {
     if (batch.isControl || batch.recordCount === 0) return false
     if (!batch.isTransactional) return true
     const { untilOffset } = this.#search
-    this.#aborted ??= new AbortedRanges(this.#log.abortedTransactions(batch.baseOffset, untilOffset), untilOffset)
-    return !this.#aborted.has(batch)
+    this.#abortedRanges ??= new AbortedRanges(this.#log.abortedTransactions(batch.baseOffset, untilOffset), untilOffset)
+    return !this.#abortedRanges.has(batch)
   }
 
   #notFoundBelow(nextOffset: number): Unread {
     const { fromOffset, untilOffset } = this.#search
-    const next = Math.max(fromOffset, nextOffset)
+    const resumeOffset = Math.max(fromOffset, nextOffset)
     const sawTransactions = this.#sawTransactions
-    return { fromOffset, nextOffset: next, untilOffset, record: null, isDecided: true, sawTransactions, segment: null }
+    return {
+      fromOffset,
+      nextOffset: resumeOffset,
+      untilOffset,
+      record: null,
+      isDecided: true,
+      sawTransactions,
+      segment: null
+    }
   }
 }
 
-function firstSince(segment: Segment, scanner: BatchScanner, fromOffset: number): RecordTime | null {
+function firstRecordFrom(segment: Segment, scanner: BatchScanner, fromOffset: number): RecordTime | null {
   return firstRecordSince(segment, scanner, { fromOffset, timestamp: Number.NEGATIVE_INFINITY })
 }

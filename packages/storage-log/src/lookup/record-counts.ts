@@ -7,8 +7,8 @@ import { AbortedRanges } from './transaction-index.ts'
 /**
  * Limits the batches scanned above the last stable offset. Their counts are not final, and are redone as the log grows.
  */
-const UNDECIDED_MAX = 1_000
-/** The maximum number of cached runs per segment. The least recently used run is evicted. */
+const UNSTABLE_BATCHES_MAX = 1_000
+/** The maximum number of `CountedRun` objects cached per segment. The least recently used one is evicted. */
 const RUNS_MAX = 16
 
 export type CountSearch = UnreadSearch
@@ -39,11 +39,12 @@ export class RecordCounts {
 class CountCache {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
   /** Counts above the last stable offset, by start offset. They are valid while the next two fields are unchanged. */
-  readonly #undecided = new Map<number, number>()
+  readonly #unstableCounts = new Map<number, number>()
   #untilOffset = -1
   #lastStableOffset = -1
-  #uses = 0
-  #aborted: { readonly fromOffset: number; readonly untilOffset: number; readonly ranges: AbortedRanges } | null = null
+  #useCount = 0
+  #abortedCache: { readonly fromOffset: number; readonly untilOffset: number; readonly ranges: AbortedRanges } | null =
+    null
 
   runsOf(segment: Segment): CountedRun[] {
     let runs = this.#runs.get(segment)
@@ -52,29 +53,30 @@ class CountCache {
   }
 
   use(run: CountedRun): void {
-    run.used = ++this.#uses
+    run.used = ++this.#useCount
   }
 
   /** The aborted transactions in a range below the last stable offset. They are cached for the next call. */
   abortedBetween(log: SearchedLog, fromOffset: number, untilOffset: number): AbortedRanges {
-    const known = this.#aborted
-    if (known !== null && fromOffset >= known.fromOffset && untilOffset <= known.untilOffset) return known.ranges
+    const cachedRanges = this.#abortedCache
+    if (cachedRanges !== null && fromOffset >= cachedRanges.fromOffset && untilOffset <= cachedRanges.untilOffset)
+      return cachedRanges.ranges
     const ranges = new AbortedRanges(log.abortedTransactions(fromOffset, untilOffset), Number.POSITIVE_INFINITY)
-    this.#aborted = { fromOffset, untilOffset, ranges }
+    this.#abortedCache = { fromOffset, untilOffset, ranges }
     return ranges
   }
 
   /** Frees the cached aborted transactions once the count is complete. */
   dropAborted(): void {
-    this.#aborted = null
+    this.#abortedCache = null
   }
 
   undecidedFor({ untilOffset, lastStableOffset }: CountSearch): Map<number, number> {
     const isSame = untilOffset === this.#untilOffset && lastStableOffset === this.#lastStableOffset
-    if (!isSame) this.#undecided.clear()
+    if (!isSame) this.#unstableCounts.clear()
     this.#untilOffset = untilOffset
     this.#lastStableOffset = lastStableOffset
-    return this.#undecided
+    return this.#unstableCounts
   }
 }
 
@@ -112,24 +114,25 @@ class CountScan {
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       const segment = this.#segments.use(i)
       if (segment.baseOffset >= untilOffset) break
-      const counted = this.#countIn(i, Math.max(from, segment.baseOffset))
-      records += counted.records
-      from = Math.max(from, counted.endOffset)
+      const segmentCount = this.#countIn(i, Math.max(from, segment.baseOffset))
+      records += segmentCount.records
+      from = Math.max(from, segmentCount.endOffset)
       if (from >= untilOffset) break
-      if (counted.end === 'open') return { records: records + this.#undecided(i, counted.position, from), isDone: true }
-      if (counted.end === 'later') return { records: records + untilOffset - from, isDone: false }
+      if (segmentCount.end === 'open')
+        return { records: records + this.#countUnstable(i, segmentCount.position, from), isDone: true }
+      if (segmentCount.end === 'later') return { records: records + untilOffset - from, isDone: false }
     }
     return { records, isDone: true }
   }
 
-  /** Counts the final records of the segment at `index`, starting at `offset`. */
+  /** Counts the records below the last stable offset in the segment at `index`, starting at `offset`. */
   #countIn(index: number, offset: number): SegmentCount {
     const segment = this.#segments.use(index)
-    const nothing = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
-    if (segment.endOffset >= 0 && offset >= segment.endOffset) return nothing
+    const emptyCount = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
+    if (segment.endOffset >= 0 && offset >= segment.endOffset) return emptyCount
     const runs = this.#cache.runsOf(segment)
-    const run = runs.find(each => each.has(offset)) ?? this.#begin(segment, runs, offset)
-    if (run === null) return nothing
+    const run = runs.find(candidate => candidate.has(offset)) ?? this.#beginRun(segment, runs, offset)
+    if (run === null) return emptyCount
     this.#cache.use(run)
     let end = this.#extend(index, runs, run)
     while (end === 'joined') end = this.#extend(index, runs, run)
@@ -140,45 +143,47 @@ class CountScan {
   }
 
   /** Starts a run at `offset`. Returns null if the segment has no batch at or after it. */
-  #begin(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
+  #beginRun(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
     const position = offset <= segment.baseOffset ? 0 : segment.positionOf(offset)
     if (position < 0 || position >= segment.sizeBytes) return null
     const scanner = segment.scanNear(position)
     if (!segment.advance(scanner)) return null
     const run = new CountedRun(Math.min(offset, scanner.batch.baseOffset), position)
     if (runs.length >= RUNS_MAX) {
-      const oldest = runs.reduce((found, each) => (each.used < found.used ? each : found))
+      const oldest = runs.reduce((oldestSoFar, candidate) =>
+        candidate.used < oldestSoFar.used ? candidate : oldestSoFar
+      )
       runs.splice(runs.indexOf(oldest), 1)
     }
-    const after = runs.findIndex(each => each.startPosition >= position)
-    runs.splice(after < 0 ? runs.length : after, 0, run)
+    const nextRunIndex = runs.findIndex(candidate => candidate.startPosition >= position)
+    runs.splice(nextRunIndex < 0 ? runs.length : nextRunIndex, 0, run)
     return run
   }
 
-  /** Adds the batches that follow a run: up to one that is not final, or to the next run, which becomes part of it. */
+  /** Extends a run of counted batches up to the last stable offset, or up to the next run, which is then merged. */
   #extend(index: number, runs: CountedRun[], run: CountedRun): SegmentCount['end'] | 'joined' {
     const segment = this.#segments.use(index)
     const { lastStableOffset } = this.#search
-    const next = runs[runs.indexOf(run) + 1]
-    if (next !== undefined && run.position >= next.startPosition) {
-      run.join(next)
-      runs.splice(runs.indexOf(next), 1)
+    const nextRun = runs[runs.indexOf(run) + 1]
+    if (nextRun !== undefined && run.position >= nextRun.startPosition) {
+      run.join(nextRun)
+      runs.splice(runs.indexOf(nextRun), 1)
       return 'joined'
     }
     if (run.undecidedOffset >= lastStableOffset) return 'open'
     if (run.position >= segment.sizeBytes) return 'decided'
     const untilOffset = Math.min(lastStableOffset, this.#segments.all[index + 1]?.baseOffset ?? lastStableOffset)
-    const readable = this.#readableBelow(untilOffset)
+    const countVisibleRecords = this.#visibleRecordCounter(untilOffset)
     const scanner = segment.scanNear(run.position)
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      if (next !== undefined && scanner.position >= next.startPosition) return this.#extend(index, runs, run)
+      if (nextRun !== undefined && scanner.position >= nextRun.startPosition) return this.#extend(index, runs, run)
       if (batch.lastOffset >= lastStableOffset) {
         run.undecidedOffset = batch.lastOffset
         return 'open'
       }
       if (this.#batchesLeft-- <= 0) return 'later'
-      run.add(batch, readable(batch))
+      run.add(batch, countVisibleRecords(batch))
     }
     return 'decided'
   }
@@ -186,16 +191,16 @@ class CountScan {
   /** Counts the records of a run that precede `offset`. */
   #recordsBefore(segment: Segment, run: CountedRun, offset: number): number {
     if (offset >= run.endOffset) return run.records
-    const known = run.countsByOffset.get(offset)
-    if (known !== undefined) return known
+    const cachedCount = run.countsByOffset.get(offset)
+    if (cachedCount !== undefined) return cachedCount
     const mark = offset <= run.fromOffset ? null : run.markBefore(offset)
     if (mark === null) return 0
     let { records } = mark
-    const readable = this.#readableBelow(offset)
+    const countVisibleRecords = this.#visibleRecordCounter(offset)
     const scanner = segment.scanNear(mark.position)
     const { batch } = scanner
     while (segment.advance(scanner) && batch.baseOffset < offset) {
-      const count = readable(batch)
+      const count = countVisibleRecords(batch)
       records += count - Math.min(count, Math.max(0, batch.lastOffset + 1 - offset))
     }
     run.remember(offset, records)
@@ -203,14 +208,16 @@ class CountScan {
   }
 
   /** Counts the records above the last stable offset, starting at byte `position` of the segment with index `first`. */
-  #undecided(first: number, position: number, fromOffset: number): number {
+  #countUnstable(first: number, position: number, fromOffset: number): number {
     const { untilOffset } = this.#search
-    const known = this.#cache.undecidedFor(this.#search)
-    const before = known.get(fromOffset)
-    if (before !== undefined) return before
-    const readable = readableBy(at => new AbortedRanges(this.#log.abortedTransactions(at, untilOffset), untilOffset))
+    const cachedCounts = this.#cache.undecidedFor(this.#search)
+    const cachedCount = cachedCounts.get(fromOffset)
+    if (cachedCount !== undefined) return cachedCount
+    const countVisibleRecords = createRecordCounter(
+      offset => new AbortedRanges(this.#log.abortedTransactions(offset, untilOffset), untilOffset)
+    )
     let records = 0
-    let batchesLeft = UNDECIDED_MAX
+    let batchesLeft = UNSTABLE_BATCHES_MAX
     let from = fromOffset
     for (let i = first; from < untilOffset && batchesLeft >= 0 && i < this.#segments.count; i++) {
       const segment = this.#segments.use(i)
@@ -219,33 +226,33 @@ class CountScan {
       while (segment.advance(scanner) && batch.baseOffset < untilOffset) {
         if (batchesLeft-- <= 0) break
         const endOffset = Math.min(batch.lastOffset + 1, untilOffset)
-        records += Math.min(readable(batch), Math.max(0, endOffset - Math.max(batch.baseOffset, from)))
+        records += Math.min(countVisibleRecords(batch), Math.max(0, endOffset - Math.max(batch.baseOffset, from)))
         from = Math.max(from, endOffset)
       }
     }
     if (batchesLeft < 0) records += untilOffset - from
-    known.set(fromOffset, records)
+    cachedCounts.set(fromOffset, records)
     return records
   }
 
   /** Returns a function that counts a batch's visible records. `untilOffset` is at most the last stable offset. */
-  #readableBelow(untilOffset: number): (batch: StoredBatch) => number {
-    return readableBy(from => this.#cache.abortedBetween(this.#log, from, untilOffset))
+  #visibleRecordCounter(untilOffset: number): (batch: StoredBatch) => number {
+    return createRecordCounter(from => this.#cache.abortedBetween(this.#log, from, untilOffset))
   }
 }
 
-/** `abortedFrom` is called only once, at the first transactional batch. */
-function readableBy(abortedFrom: (offset: number) => AbortedRanges): (batch: StoredBatch) => number {
-  let aborted: AbortedRanges | null = null
+/** Returns a function that counts a batch's visible records. It calls `abortedFrom` lazily, at most once. */
+function createRecordCounter(abortedFrom: (offset: number) => AbortedRanges): (batch: StoredBatch) => number {
+  let abortedRanges: AbortedRanges | null = null
   return batch => {
     if (batch.isControl) return 0
     if (!batch.isTransactional) return batch.recordCount
-    aborted ??= abortedFrom(batch.baseOffset)
-    return aborted.has(batch) ? 0 : batch.recordCount
+    abortedRanges ??= abortedFrom(batch.baseOffset)
+    return abortedRanges.has(batch) ? 0 : batch.recordCount
   }
 }
 
-/** The number of batches between two marks, which bounds the headers that a lookup scans. */
+/** The number of batches between two sparse index entries, which bounds the headers that a lookup scans. */
 const MARK_BATCHES = 128
 /** The maximum number of offsets whose record count is cached. */
 const CACHED_OFFSETS_MAX = 1_000
@@ -263,7 +270,7 @@ class CountedRun {
   /** The run covers the offsets [fromOffset, endOffset). */
   readonly fromOffset: number
   endOffset: number
-  /** Where the next batch begins. */
+  /** The file position of the next batch. */
   position: number
   records = 0
   /** Last offset of the next batch, if its transaction was open when it was examined; else −1. */
@@ -299,15 +306,15 @@ class CountedRun {
   }
 
   /** Merges the run that begins where this one ends. */
-  join(next: CountedRun): void {
-    for (const { offset, position, records } of next.#marks) {
+  join(nextRun: CountedRun): void {
+    for (const { offset, position, records } of nextRun.#marks) {
       this.#marks.push({ offset, position, records: this.records + records })
     }
-    this.#batchesSinceMark = next.#batchesSinceMark
-    this.records += next.records
-    this.position = next.position
-    this.endOffset = Math.max(this.endOffset, next.endOffset)
-    this.undecidedOffset = next.undecidedOffset
+    this.#batchesSinceMark = nextRun.#batchesSinceMark
+    this.records += nextRun.records
+    this.position = nextRun.position
+    this.endOffset = Math.max(this.endOffset, nextRun.endOffset)
+    this.undecidedOffset = nextRun.undecidedOffset
   }
 
   /** The last mark at or before `offset`, or null if the first batch starts after it. */

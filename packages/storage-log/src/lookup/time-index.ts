@@ -1,6 +1,6 @@
 // The time index of a segment: maps timestamps to offsets, in Kafka's `.timeindex` format.
 const ENTRY_BYTES = 12
-const FIRST_CAPACITY = 8
+const INITIAL_CAPACITY = 8
 
 /**
  * Sparse map from timestamps to offsets of one segment, held in memory and written out when the segment closes.
@@ -68,12 +68,12 @@ export class TimeIndex {
     this.#count = 0
   }
 
-  /** Encodes the entries from `first` on in the file format. */
-  encode(first = 0): Buffer {
-    const bytes = Buffer.allocUnsafe((this.#count - first) * ENTRY_BYTES)
-    for (let i = first; i < this.#count; i++) {
-      bytes.writeBigInt64BE(BigInt(this.timestamp(i)), (i - first) * ENTRY_BYTES)
-      bytes.writeInt32BE(this.relativeOffset(i), (i - first) * ENTRY_BYTES + 8)
+  /** Encodes the entries from `firstEntry` on in the file format. */
+  encode(firstEntry = 0): Buffer {
+    const bytes = Buffer.allocUnsafe((this.#count - firstEntry) * ENTRY_BYTES)
+    for (let i = firstEntry; i < this.#count; i++) {
+      bytes.writeBigInt64BE(BigInt(this.timestamp(i)), (i - firstEntry) * ENTRY_BYTES)
+      bytes.writeInt32BE(this.relativeOffset(i), (i - firstEntry) * ENTRY_BYTES + 8)
     }
     return bytes
   }
@@ -83,25 +83,26 @@ export class TimeIndex {
     const count = Math.floor(bytes.length / ENTRY_BYTES)
     const timestamps = new Float64Array(count)
     const relativeOffsets = new Int32Array(count)
-    let used = 0
-    for (; used < count; used++) {
+    let validCount = 0
+    for (; validCount < count; validCount++) {
       // Read the timestamp as two 32-bit halves, because a BigInt per entry would take ten times as long.
-      const at = used * ENTRY_BYTES
-      const timestamp = bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
-      const offset = bytes.readInt32BE(used * ENTRY_BYTES + 8)
+      const position = validCount * ENTRY_BYTES
+      const timestamp = bytes.readInt32BE(position) * 2 ** 32 + bytes.readUInt32BE(position + 4)
+      const offset = bytes.readInt32BE(validCount * ENTRY_BYTES + 8)
       const isIncreasing =
-        used === 0 || (timestamp > (timestamps[used - 1] as number) && offset > (relativeOffsets[used - 1] as number))
+        validCount === 0 ||
+        (timestamp > (timestamps[validCount - 1] as number) && offset > (relativeOffsets[validCount - 1] as number))
       if (!isIncreasing || timestamp < 0 || offset < 0 || !Number.isSafeInteger(timestamp)) break
-      timestamps[used] = timestamp
-      relativeOffsets[used] = offset
+      timestamps[validCount] = timestamp
+      relativeOffsets[validCount] = offset
     }
     this.#timestamps = timestamps
     this.#relativeOffsets = relativeOffsets
-    this.#count = used
+    this.#count = validCount
   }
 
   #grow(): void {
-    const capacity = Math.max(FIRST_CAPACITY, this.#count * 2)
+    const capacity = Math.max(INITIAL_CAPACITY, this.#count * 2)
     const timestamps = new Float64Array(capacity)
     const relativeOffsets = new Int32Array(capacity)
     timestamps.set(this.#timestamps)

@@ -24,36 +24,37 @@ export function findTimestamp(list: SegmentList, logStartOffset: number, timesta
     // Check the cached maximum first, so that skipped segments do not evict those in use.
     const candidate = list.all[i] as Segment
     if (candidate.sizeBytes === 0 || candidate.maxTimestampMs < timestamp) continue
-    const found = findInSegment(list.use(i), logStartOffset, timestamp)
-    if (found !== null) return found
+    const record = findInSegment(list.use(i), logStartOffset, timestamp)
+    if (record !== null) return record
   }
   return null
 }
 
-/** The first record from `logStartOffset` on that has the largest timestamp there, in batches below `untilOffset`. */
+/** The first record with the largest timestamp among the batches from `logStartOffset` up to `untilOffset`. */
 export function findMaxTimestamp(
   list: SegmentList,
   logStartOffset: number,
   untilOffset: number
 ): TimestampOffset | null {
-  const newest = findNewest(list, logStartOffset, Number.POSITIVE_INFINITY)
-  if (newest === null || newest.offset < untilOffset) return newest
+  const newestRecord = findNewest(list, logStartOffset, Number.POSITIVE_INFINITY)
+  if (newestRecord === null || newestRecord.offset < untilOffset) return newestRecord
   return findNewest(list, logStartOffset, untilOffset)
 }
 
 function findNewest(list: SegmentList, logStartOffset: number, untilOffset: number): TimestampOffset | null {
-  let max = -1
+  let maxTimestamp = -1
   for (let i = list.floorIndex(logStartOffset); i < list.count; i++) {
     const candidate = list.all[i] as Segment
     if (candidate.baseOffset >= untilOffset) break
     if (candidate.sizeBytes === 0) continue
     const endOffset = list.all[i + 1]?.baseOffset ?? candidate.endOffset
     if (candidate.baseOffset < logStartOffset) {
-      max = Math.max(max, maxTimestampSince(list.use(i), logStartOffset, untilOffset))
-    } else if (endOffset > untilOffset) max = Math.max(max, maxTimestampBelow(list.use(i), untilOffset))
-    else max = Math.max(max, candidate.maxTimestampMs)
+      maxTimestamp = Math.max(maxTimestamp, maxTimestampSince(list.use(i), logStartOffset, untilOffset))
+    } else if (endOffset > untilOffset)
+      maxTimestamp = Math.max(maxTimestamp, maxTimestampBelow(list.use(i), untilOffset))
+    else maxTimestamp = Math.max(maxTimestamp, candidate.maxTimestampMs)
   }
-  return max < 0 ? null : findTimestamp(list, logStartOffset, max)
+  return maxTimestamp < 0 ? null : findTimestamp(list, logStartOffset, maxTimestamp)
 }
 
 function findInSegment(segment: Segment, logStartOffset: number, timestamp: number): TimestampOffset | null {
@@ -78,10 +79,10 @@ function maxTimestampSince(segment: Segment, logStartOffset: number, untilOffset
 /** Scans a segment that extends past `untilOffset`, starting at the largest indexed timestamp below that offset. */
 function maxTimestampBelow(segment: Segment, untilOffset: number): number {
   const bounds = { logStartOffset: segment.baseOffset, untilOffset }
-  const known = segment.indexedMaximum(untilOffset)
-  const max = scanMaxTimestamp(segment, segment.positionForTimestamp(known), bounds)
+  const indexedTimestamp = segment.indexedMaximum(untilOffset)
+  const maxTimestamp = scanMaxTimestamp(segment, segment.positionForTimestamp(indexedTimestamp), bounds)
   // If the indexed timestamp was too high, the scan began too late, so scan the whole segment.
-  return max >= known ? max : scanMaxTimestamp(segment, 0, bounds)
+  return maxTimestamp >= indexedTimestamp ? maxTimestamp : scanMaxTimestamp(segment, 0, bounds)
 }
 
 function scanMaxTimestamp(
@@ -90,23 +91,23 @@ function scanMaxTimestamp(
   { logStartOffset, untilOffset }: { readonly logStartOffset: number; readonly untilOffset: number }
 ): number {
   const scanner = segment.scanNear(position)
-  let max = -1
+  let maxTimestamp = -1
   while (segment.advance(scanner)) {
     const { batch } = scanner
     if (batch.lastOffset >= untilOffset) break
-    if (batch.maxTimestamp <= max) continue
-    if (batch.baseOffset >= logStartOffset) max = batch.maxTimestamp
-    else max = maxOfRecords(segment, scanner, logStartOffset)
+    if (batch.maxTimestamp <= maxTimestamp) continue
+    if (batch.baseOffset >= logStartOffset) maxTimestamp = batch.maxTimestamp
+    else maxTimestamp = maxOfRecords(segment, scanner, logStartOffset)
   }
-  return max
+  return maxTimestamp
 }
 
 function maxOfRecords(segment: Segment, scanner: ReturnType<Segment['scan']>, fromOffset: number): number {
-  let max = -1
+  let maxTimestamp = -1
   for (;;) {
-    const next = firstRecordSince(segment, scanner, { fromOffset, timestamp: max + 1 })
-    if (next === null) return max
-    max = next.timestamp
+    const next = firstRecordSince(segment, scanner, { fromOffset, timestamp: maxTimestamp + 1 })
+    if (next === null) return maxTimestamp
+    maxTimestamp = next.timestamp
   }
 }
 
@@ -127,7 +128,7 @@ export function firstRecordSince(
   if (batch.lastOffset < fromOffset) return null
   if (batch.isLogAppendTime) {
     if (batch.maxTimestamp < timestamp) return null
-    // Unless compaction has removed records, every offset of the batch has one.
+    // Unless compaction has removed records, there is a record at every offset of the batch.
     if (batch.recordCount > batch.lastOffsetDelta) {
       return { offset: Math.max(batch.baseOffset, fromOffset), timestamp: batch.maxTimestamp }
     }
@@ -141,7 +142,7 @@ export function firstRecordSince(
   const records = decompress(codec, bytes.subarray(HEADER_BYTES), DECOMPRESSED_BYTES_MAX)
   const baseTimestamp = readBaseTimestamp(bytes, 0)
   const cursor = new VarintCursor(records)
-  for (let left = readRecordCount(bytes, 0); left > 0 && !cursor.isAtEnd; left--) {
+  for (let remainingRecords = readRecordCount(bytes, 0); remainingRecords > 0 && !cursor.isAtEnd; remainingRecords--) {
     const length = cursor.varint()
     const end = cursor.at + length
     cursor.at++ // attributes

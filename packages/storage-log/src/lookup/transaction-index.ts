@@ -16,7 +16,7 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number
 }
 
-/** The footer of `.txnindex`, also called its seal. It summarizes the segment below `endOffset`, which saves a scan. */
+/** The footer of `.txnindex`. It summarizes the segment below `endOffset`, which saves a scan. */
 export interface IndexFooter {
   readonly endOffset: number
   /** The largest timestamp of the summarized batches, or −1 if none has one. */
@@ -42,19 +42,19 @@ export interface TransactionIndexFile {
  */
 export function encodeTransactionIndex({ aborted, footer }: TransactionIndexFile): Buffer {
   const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + FOOTER_BYTES)
-  let at = 0
+  let position = 0
   for (const entry of aborted) {
-    at = bytes.writeInt16BE(VERSION, at)
-    at = bytes.writeBigInt64BE(BigInt(entry.producerId), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.firstOffset), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.lastOffset), at)
-    at = bytes.writeBigInt64BE(BigInt(entry.lastStableOffset), at)
+    position = bytes.writeInt16BE(VERSION, position)
+    position = bytes.writeBigInt64BE(BigInt(entry.producerId), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.firstOffset), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.lastOffset), position)
+    position = bytes.writeBigInt64BE(BigInt(entry.lastStableOffset), position)
   }
-  at = bytes.writeBigInt64BE(BigInt(footer.endOffset), at)
-  at = bytes.writeBigInt64BE(BigInt(footer.maxTimestampMs), at)
-  at = bytes.writeBigInt64BE(BigInt(footer.maxTimestampOffset), at)
-  at = bytes.writeInt32BE(footer.logBytes, at)
-  bytes.writeUInt32BE(crc32c(bytes.subarray(0, at)), at)
+  position = bytes.writeBigInt64BE(BigInt(footer.endOffset), position)
+  position = bytes.writeBigInt64BE(BigInt(footer.maxTimestampMs), position)
+  position = bytes.writeBigInt64BE(BigInt(footer.maxTimestampOffset), position)
+  position = bytes.writeInt32BE(footer.logBytes, position)
+  bytes.writeUInt32BE(crc32c(bytes.subarray(0, position)), position)
   return bytes
 }
 
@@ -65,12 +65,12 @@ export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | nu
   const crcAt = bytes.length - 4
   if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) return null
   const aborted: AbortedTransaction[] = []
-  for (let at = 0; at < footerAt; at += ENTRY_BYTES) {
+  for (let position = 0; position < footerAt; position += ENTRY_BYTES) {
     aborted.push({
-      producerId: Number(bytes.readBigInt64BE(at + 2)),
-      firstOffset: Number(bytes.readBigInt64BE(at + 10)),
-      lastOffset: Number(bytes.readBigInt64BE(at + 18)),
-      lastStableOffset: Number(bytes.readBigInt64BE(at + 26))
+      producerId: Number(bytes.readBigInt64BE(position + 2)),
+      firstOffset: Number(bytes.readBigInt64BE(position + 10)),
+      lastOffset: Number(bytes.readBigInt64BE(position + 18)),
+      lastStableOffset: Number(bytes.readBigInt64BE(position + 26))
     })
   }
   const footer = {
@@ -89,8 +89,8 @@ export class AbortedRanges {
 
   /** Ignores transactions whose marker is at or above `untilOffset`. */
   constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
-    const decided = transactions.filter(({ lastOffset }) => lastOffset < untilOffset)
-    this.#byProducer = Map.groupBy(decided, ({ producerId }) => producerId)
+    const completedTransactions = transactions.filter(({ lastOffset }) => lastOffset < untilOffset)
+    this.#byProducer = Map.groupBy(completedTransactions, ({ producerId }) => producerId)
   }
 
   has({ producerId, baseOffset }: StoredBatch): boolean {

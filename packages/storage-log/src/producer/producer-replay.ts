@@ -33,11 +33,12 @@ export function loadProducerState(options: ReplayOptions, endOffset: number): Pr
 export function findAborted(options: ReplayOptions, segment: Segment): AbortedTransaction[] {
   const { state, offset } = restoreSnapshot(options, segment.baseOffset)
   const aborted: AbortedTransaction[] = []
-  for (const each of options.segments) {
-    if (each.baseOffset > segment.baseOffset) break
-    if (each.endOffset <= offset || each.sizeBytes === 0) continue
-    const onAborted = each === segment ? (found: AbortedTransaction) => void aborted.push(found) : undefined
-    replaySegment(each, { ...options, from: offset, state, onAborted })
+  for (const replayedSegment of options.segments) {
+    if (replayedSegment.baseOffset > segment.baseOffset) break
+    if (replayedSegment.endOffset <= offset || replayedSegment.sizeBytes === 0) continue
+    const onAborted =
+      replayedSegment === segment ? (transaction: AbortedTransaction) => void aborted.push(transaction) : undefined
+    replaySegment(replayedSegment, { ...options, from: offset, state, onAborted })
   }
   return aborted
 }
@@ -82,8 +83,8 @@ function applyMarkerAt(segment: Segment, position: number, batch: StoredBatch, o
 /** Decodes the transaction marker whose batch begins at `start`. Returns null for any other control batch. */
 export function markerIn(bytes: Buffer, start: number, batch: SequencedBatch): TransactionMarker | null {
   const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
-  const end = readMarker(bytes, start + HEADER_BYTES)
-  return end === null ? null : { producerId, producerEpoch, timestampMs, ...end }
+  const endMarker = readMarker(bytes, start + HEADER_BYTES)
+  return endMarker === null ? null : { producerId, producerEpoch, timestampMs, ...endMarker }
 }
 
 export interface EndMarker {
@@ -92,11 +93,11 @@ export interface EndMarker {
 }
 
 /**
- * The first record of a control batch, whose records begin at `at`. Null when it is not an end-of-transaction marker.
+ * Decodes the control record at `position`. Returns null if it is not an end-of-transaction marker.
  * Key: int16 version, int16 type (0 abort, 1 commit); value: int16 version, int32 coordinator epoch.
  */
-export function readMarker(bytes: Buffer, at: number): EndMarker | null {
-  const cursor = new VarintCursor(bytes, at)
+export function readMarker(bytes: Buffer, position: number): EndMarker | null {
+  const cursor = new VarintCursor(bytes, position)
   cursor.varint() // record length
   cursor.at++ // attributes
   cursor.varint() // timestamp delta

@@ -23,27 +23,27 @@ export function encodeSnapshot(state: ProducerState): Buffer {
   const bytes = Buffer.alloc(HEADER_BYTES + count * ENTRY_BYTES)
   bytes.writeInt16BE(VERSION, 0)
   bytes.writeInt32BE(count, ENTRIES_START)
-  let at = HEADER_BYTES
+  let position = HEADER_BYTES
   for (const entry of state.values()) {
-    const batches = entry.batchCount
-    for (let batch = 0; batch < Math.max(1, batches); batch++) {
-      const isEmpty = batches === 0
-      const isLast = batch >= batches - 1
-      at = bytes.writeBigInt64BE(BigInt(entry.producerId), at)
-      at = bytes.writeInt16BE(entry.epoch, at)
-      at = bytes.writeInt32BE(isEmpty ? -1 : entry.lastSequenceOf(batch), at)
-      at = bytes.writeBigInt64BE(BigInt(isEmpty ? -1 : entry.lastOffsetOf(batch)), at)
-      at = bytes.writeInt32BE(isEmpty ? 0 : entry.offsetDeltaOf(batch), at)
-      at = bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestampMs : entry.timestampOf(batch)), at)
-      at = bytes.writeInt32BE(entry.coordinatorEpoch, at)
-      at = bytes.writeBigInt64BE(BigInt(entry.txnFirstOffset), at)
+    const batchCount = entry.batchCount
+    for (let batch = 0; batch < Math.max(1, batchCount); batch++) {
+      const isEmpty = batchCount === 0
+      const isLast = batch >= batchCount - 1
+      position = bytes.writeBigInt64BE(BigInt(entry.producerId), position)
+      position = bytes.writeInt16BE(entry.epoch, position)
+      position = bytes.writeInt32BE(isEmpty ? -1 : entry.lastSequenceOf(batch), position)
+      position = bytes.writeBigInt64BE(BigInt(isEmpty ? -1 : entry.lastOffsetOf(batch)), position)
+      position = bytes.writeInt32BE(isEmpty ? 0 : entry.offsetDeltaOf(batch), position)
+      position = bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestampMs : entry.timestampOf(batch)), position)
+      position = bytes.writeInt32BE(entry.coordinatorEpoch, position)
+      position = bytes.writeBigInt64BE(BigInt(entry.txnFirstOffset), position)
     }
   }
   bytes.writeUInt32BE(crc32c(bytes.subarray(ENTRIES_START)), 2)
   return bytes
 }
 
-/** Fills the empty `state`; false (and still empty) when the bytes are not a whole, valid snapshot. */
+/** Decodes a snapshot into the empty `state`. Returns false and leaves it empty if the snapshot is invalid. */
 export function decodeSnapshot(
   bytes: Buffer,
   state: ProducerState,
@@ -52,14 +52,15 @@ export function decodeSnapshot(
   if (bytes.length < HEADER_BYTES || bytes.readInt16BE(0) !== VERSION) return false
   if (bytes.readUInt32BE(2) !== crc32c(bytes.subarray(ENTRIES_START))) return false
   if (bytes.length !== HEADER_BYTES + bytes.readInt32BE(ENTRIES_START) * ENTRY_BYTES) return false
-  for (let at = HEADER_BYTES; at < bytes.length; at += ENTRY_BYTES) {
-    const timestampMs = Number(bytes.readBigInt64BE(at + 26))
-    const entry = state.restore(Number(bytes.readBigInt64BE(at)), bytes.readInt16BE(at + 8), options.nowMs)
-    const lastOffset = Number(bytes.readBigInt64BE(at + 14))
-    if (lastOffset >= 0) entry.addBatch(bytes.readInt32BE(at + 10), lastOffset, bytes.readInt32BE(at + 22), timestampMs)
+  for (let position = HEADER_BYTES; position < bytes.length; position += ENTRY_BYTES) {
+    const timestampMs = Number(bytes.readBigInt64BE(position + 26))
+    const entry = state.restore(Number(bytes.readBigInt64BE(position)), bytes.readInt16BE(position + 8), options.nowMs)
+    const lastOffset = Number(bytes.readBigInt64BE(position + 14))
+    if (lastOffset >= 0)
+      entry.addBatch(bytes.readInt32BE(position + 10), lastOffset, bytes.readInt32BE(position + 22), timestampMs)
     entry.lastTimestampMs = timestampMs
-    entry.coordinatorEpoch = bytes.readInt32BE(at + 34)
-    entry.txnFirstOffset = Number(bytes.readBigInt64BE(at + 38))
+    entry.coordinatorEpoch = bytes.readInt32BE(position + 34)
+    entry.txnFirstOffset = Number(bytes.readBigInt64BE(position + 38))
     // The file has only record timestamps, which may be far older than the write. So a restored producer keeps at least
     // half of its expiration time.
     entry.lastActiveMs = Math.min(options.nowMs, Math.max(timestampMs, options.nowMs - options.expirationMs / 2))
@@ -95,16 +96,19 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes the state of all records below `offset`. Keeps two, and the one at `activeBaseOffset`: what the active
-   * segment adds to the state can then be replayed without reading older segments.
+   * Writes a snapshot of the producer state below `offset`. Retains the two newest snapshots and the snapshot at
+   * `activeBaseOffset`, so that the active segment can be replayed without reading older segments.
    */
   save(offset: number, producers: ProducerState, activeBaseOffset: number): void {
     if (this.#offsets[0] === offset) return
     replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
-    const all = [offset, ...this.#offsets]
-    const retained = all.filter((each, i) => i < RETAINED_SNAPSHOTS || each === activeBaseOffset)
-    for (const old of all) if (!retained.includes(old)) this.#disk.unlink(this.#path(old))
-    this.#offsets = retained
+    const allOffsets = [offset, ...this.#offsets]
+    const retainedOffsets = allOffsets.filter(
+      (snapshotOffset, i) => i < RETAINED_SNAPSHOTS || snapshotOffset === activeBaseOffset
+    )
+    for (const oldOffset of allOffsets)
+      if (!retainedOffsets.includes(oldOffset)) this.#disk.unlink(this.#path(oldOffset))
+    this.#offsets = retainedOffsets
   }
 
   /**
@@ -112,11 +116,11 @@ export class SnapshotFiles {
    * truncated, once the log has grown past its offset again.
    */
   dropAbove(endOffset: number): void {
-    const retained = this.#offsets.filter(offset => offset <= endOffset)
-    if (retained.length === this.#offsets.length) return
+    const retainedOffsets = this.#offsets.filter(offset => offset <= endOffset)
+    if (retainedOffsets.length === this.#offsets.length) return
     for (const offset of this.#offsets) if (offset > endOffset) this.#disk.unlink(this.#path(offset))
     this.#disk.syncDirectory(this.#directory)
-    this.#offsets = retained
+    this.#offsets = retainedOffsets
   }
 
   /**

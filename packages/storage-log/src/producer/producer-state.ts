@@ -5,10 +5,10 @@ import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
 /** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
 const CACHED_BATCHES = 5
-const FIELDS = 4
-const SEQUENCES = 2 ** 31
+const FIELDS_PER_BATCH = 4
+const SEQUENCE_MODULUS = 2 ** 31
 /** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
-const CONSECUTIVE_SEQUENCES_MAX = SEQUENCES / 2
+const CONSECUTIVE_SEQUENCES_MAX = SEQUENCE_MODULUS / 2
 
 /** The state of one producer id in a log (KIP-98). */
 export class ProducerEntry {
@@ -23,10 +23,10 @@ export class ProducerEntry {
   lastActiveMs: number
   /** Timestamp of the last batch or marker. */
   lastTimestampMs = -1
-  /** The last batches, oldest first from `#first`: last sequence, last offset, offset delta, timestamp each. */
+  /** A ring buffer of recent batches, with four numbers each: last sequence, last offset, offset delta, timestamp. */
   readonly #batches: number[] = []
-  #first = 0
-  /** How many sequences up to the last one are in the log without a gap. */
+  #oldestIndex = 0
+  /** The number of consecutive sequence numbers in the log that end with the last sequence. */
   #consecutiveSequences = 0
 
   constructor(producerId: number, epoch: number, nowMs: number) {
@@ -36,7 +36,7 @@ export class ProducerEntry {
   }
 
   get batchCount(): number {
-    return this.#batches.length / FIELDS
+    return this.#batches.length / FIELDS_PER_BATCH
   }
 
   /** The producer's last sequence, or −1 if it has written nothing in its epoch. */
@@ -62,10 +62,10 @@ export class ProducerEntry {
   }
 
   firstSequenceOf(batch: number): number {
-    return (this.lastSequenceOf(batch) - this.offsetDeltaOf(batch) + SEQUENCES) % SEQUENCES
+    return (this.lastSequenceOf(batch) - this.offsetDeltaOf(batch) + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   }
 
-  /** The kept batch with exactly this sequence range, or −1. */
+  /** The index of the cached batch with exactly this sequence range, or −1. */
   findDuplicate(firstSequence: number, lastSequence: number): number {
     for (let batch = this.batchCount - 1; batch >= 0; batch--) {
       if (this.lastSequenceOf(batch) === lastSequence && this.firstSequenceOf(batch) === firstSequence) return batch
@@ -84,36 +84,36 @@ export class ProducerEntry {
 
   forgetBatches(): void {
     this.#batches.length = 0
-    this.#first = 0
+    this.#oldestIndex = 0
     this.#consecutiveSequences = 0
   }
 
-  // Four numbers instead of an object: this runs once per append.
+  // Takes four numbers to avoid allocating an object on every append.
   addBatch(lastSequence: number, lastOffset: number, offsetDelta: number, timestampMs: number): void {
     this.lastTimestampMs = timestampMs
-    const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCES - offsetDelta - 1
+    const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCE_MODULUS - offsetDelta - 1
     this.#consecutiveSequences = Math.min(
       (isNext ? this.#consecutiveSequences : 0) + offsetDelta + 1,
       CONSECUTIVE_SEQUENCES_MAX
     )
-    if (this.#batches.length < CACHED_BATCHES * FIELDS) {
+    if (this.#batches.length < CACHED_BATCHES * FIELDS_PER_BATCH) {
       this.#batches.push(lastSequence, lastOffset, offsetDelta, timestampMs)
       return
     }
-    const slot = this.#first * FIELDS
+    const slot = this.#oldestIndex * FIELDS_PER_BATCH
     this.#batches[slot] = lastSequence
     this.#batches[slot + 1] = lastOffset
     this.#batches[slot + 2] = offsetDelta
     this.#batches[slot + 3] = timestampMs
-    this.#first = (this.#first + 1) % CACHED_BATCHES
+    this.#oldestIndex = (this.#oldestIndex + 1) % CACHED_BATCHES
   }
 
   #sequencesSince(sequence: number): number {
-    return (this.lastSequence - sequence + SEQUENCES) % SEQUENCES
+    return (this.lastSequence - sequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   }
 
   #slot(batch: number): number {
-    return ((this.#first + batch) % CACHED_BATCHES) * FIELDS
+    return ((this.#oldestIndex + batch) % CACHED_BATCHES) * FIELDS_PER_BATCH
   }
 }
 
@@ -146,7 +146,7 @@ export class ProducerState {
   readonly #open = new Map<number, ProducerEntry>()
   #hasTransactions = false
 
-  /** Whether any producer has begun or ended a transaction, also one that has expired since. */
+  /** Whether any producer, including an expired one, has begun or ended a transaction. */
   get hasTransactions(): boolean {
     return this.#hasTransactions
   }
@@ -185,16 +185,16 @@ export class ProducerState {
     const entry = this.#producers.get(batch.producerId)
     // The producer's state may have expired or been deleted. Accept any sequence, or idle producers would fail.
     if (entry === undefined) return -1
-    if (batch.producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
+    if (batch.producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
     if (batch.producerEpoch > entry.epoch) {
-      if (batch.baseSequence !== 0) throw outOfOrder(batch, 0)
+      if (batch.baseSequence !== 0) throw outOfOrderError(batch, 0)
       return -1
     }
     const duplicate = entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch))
     if (duplicate >= 0) return entry.lastOffsetOf(duplicate)
     if (entry.hasForgotten(batch.baseSequence, lastSequenceIn(batch))) return entry.lastOffsetOf(0)
-    const expected = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCES
-    if (batch.baseSequence !== expected) throw outOfOrder(batch, expected)
+    const expectedSequence = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCE_MODULUS
+    if (batch.baseSequence !== expectedSequence) throw outOfOrderError(batch, expectedSequence)
     if (!batch.isTransactional && entry.txnFirstOffset >= 0) {
       const message = `producer ${batch.producerId} has an open transaction; a non-transactional batch is rejected`
       throw new AppendError('INVALID_TXN_STATE', message)
@@ -225,7 +225,7 @@ export class ProducerState {
   checkVerificationGuard(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch
     const entry = this.#producers.get(producerId)
-    if (entry !== undefined && producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
+    if (entry !== undefined && producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
     if (entry !== undefined && entry.txnFirstOffset >= 0 && producerEpoch === entry.epoch) return
     if (admission === (entry?.markerOffset ?? -1)) return
     throw new AppendError('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
@@ -235,7 +235,7 @@ export class ProducerState {
   checkMarker({ producerId, producerEpoch, coordinatorEpoch }: TransactionMarker): void {
     const entry = this.#producers.get(producerId)
     if (entry === undefined) return
-    if (producerEpoch < entry.epoch) throw oldEpoch({ producerId, producerEpoch }, entry)
+    if (producerEpoch < entry.epoch) throw staleEpochError({ producerId, producerEpoch }, entry)
     if (coordinatorEpoch >= entry.coordinatorEpoch) return
     const message = `producer ${producerId}: coordinator epoch ${coordinatorEpoch} is older than ${entry.coordinatorEpoch}`
     throw new AppendError('TRANSACTION_COORDINATOR_FENCED', message)
@@ -270,18 +270,18 @@ export class ProducerState {
     const open = [...this.#producers.values()].filter(({ txnFirstOffset }) => txnFirstOffset >= 0)
     open.sort((a, b) => a.txnFirstOffset - b.txnFirstOffset)
     for (const entry of open) this.#open.set(entry.producerId, entry)
-    const hasEnded = [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
-    this.#hasTransactions ||= hasEnded || open.length > 0
+    const hasMarkers = [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
+    this.#hasTransactions ||= hasMarkers || open.length > 0
   }
 
   /** Removes producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
   expire(nowMs: number, expirationMs: number, skips?: TimeSkips): number {
-    const before = this.#producers.size
+    const initialCount = this.#producers.size
     for (const entry of this.#producers.values()) {
       if (entry.txnFirstOffset < 0 && ageMs(skips, entry.lastActiveMs, nowMs) >= expirationMs)
         this.#producers.delete(entry.producerId)
     }
-    return before - this.#producers.size
+    return initialCount - this.#producers.size
   }
 
   #entryFor(producerId: number, epoch: number, nowMs: number): ProducerEntry {
@@ -299,19 +299,22 @@ export class ProducerState {
 }
 
 function lastSequenceIn(batch: SequencedBatch): number {
-  return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCES
+  return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCE_MODULUS
 }
 
-function oldEpoch(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, entry: ProducerEntry): AppendError {
+function staleEpochError(
+  batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>,
+  entry: ProducerEntry
+): AppendError {
   return new AppendError(
     'INVALID_PRODUCER_EPOCH',
     `producer ${batch.producerId}: epoch ${batch.producerEpoch} is older than ${entry.epoch}; the producer was fenced by a newer instance`
   )
 }
 
-function outOfOrder(batch: SequencedBatch, expected: number): AppendError {
+function outOfOrderError(batch: SequencedBatch, expectedSequence: number): AppendError {
   return new AppendError(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
-    `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expected}`
+    `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expectedSequence}`
   )
 }

@@ -56,9 +56,9 @@ function beginsLikeABatch(file: DiskFile, baseOffset: number): boolean {
   if (file.read(bytes, 0) <= MAGIC_AT) return true
   const length = readLength(bytes, 0)
   const magic = readMagic(bytes, 0)
-  const isOffsetRight = isZero(bytes, 0, 8) || readBaseOffset(bytes, 0) === baseOffset
-  const isLengthRight = length === 0 || (length >= HEADER_BYTES - UNCHECKED_BYTES && length <= BATCH_BYTES_MAX)
-  return isOffsetRight || (isLengthRight && (magic === MAGIC || magic === 0))
+  const isOffsetValid = isZero(bytes, 0, 8) || readBaseOffset(bytes, 0) === baseOffset
+  const isLengthValid = length === 0 || (length >= HEADER_BYTES - UNCHECKED_BYTES && length <= BATCH_BYTES_MAX)
+  return isOffsetValid || (isLengthValid && (magic === MAGIC || magic === 0))
 }
 
 /** Position of the first valid batch with an offset ≥ `minOffset` that begins in the range, at any byte; −1: none. */
@@ -68,16 +68,16 @@ export function findValidBatch(file: DiskFile, range: { from: number; until: num
   let start = range.from
   while (range.until - start >= HEADER_BYTES) {
     const bytes = chunk.subarray(0, file.read(chunk.subarray(0, range.until - start), start))
-    const last = bytes.length - HEADER_BYTES
-    if (last < 0) return -1
+    const lastHeaderStart = bytes.length - HEADER_BYTES
+    if (lastHeaderStart < 0) return -1
     for (let magicAt = bytes.indexOf(2, 16); magicAt >= 0; magicAt = bytes.indexOf(2, magicAt + 1)) {
-      const at = magicAt - 16
-      if (at > last) break
-      batch.read(bytes, at)
+      const position = magicAt - 16
+      if (position > lastHeaderStart) break
+      batch.read(bytes, position)
       if (!batch.isPlausible || batch.baseOffset < minOffset || batch.baseOffset > Number.MAX_SAFE_INTEGER) continue
-      if (isValidAt(file, start + at, range.until)) return start + at
+      if (isValidAt(file, start + position, range.until)) return start + position
     }
-    start += last + 1
+    start += lastHeaderStart + 1
   }
   return -1
 }
@@ -96,19 +96,19 @@ function declaredBytes(file: DiskFile, position: number, fileBytes: number): num
 /** Whether a sector that ends in (from, until] has nothing but zeros from `from` on. */
 function hasZeroSector(file: DiskFile, from: number, until: number): boolean {
   const chunk = Buffer.allocUnsafe(Math.min(SEARCH_CHUNK_BYTES, until - from + SECTOR_BYTES))
-  let at = from
-  while (at < until) {
-    const count = file.read(chunk, at)
+  let position = from
+  while (position < until) {
+    const count = file.read(chunk, position)
     if (count === 0) return false
     let start = 0
     for (;;) {
-      const end = SECTOR_BYTES - ((at + start) % SECTOR_BYTES) + start
-      if (end > count || at + end > until) break
+      const end = SECTOR_BYTES - ((position + start) % SECTOR_BYTES) + start
+      if (end > count || position + end > until) break
       if (isZero(chunk, start, end)) return true
       start = end
     }
     if (start === 0) return false
-    at += start
+    position += start
   }
   return false
 }
@@ -116,10 +116,10 @@ function hasZeroSector(file: DiskFile, from: number, until: number): boolean {
 /** Whether the file has nothing but zeros in [from, until). */
 export function isZeroUntil(file: DiskFile, from: number, until: number): boolean {
   const chunk = Buffer.allocUnsafe(Math.min(SEARCH_CHUNK_BYTES, until - from))
-  for (let at = from; at < until; ) {
-    const count = file.read(chunk.subarray(0, until - at), at)
+  for (let position = from; position < until; ) {
+    const count = file.read(chunk.subarray(0, until - position), position)
     if (count === 0 || !isZero(chunk, 0, count)) return count === 0
-    at += count
+    position += count
   }
   return true
 }

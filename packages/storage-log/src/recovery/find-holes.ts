@@ -27,25 +27,27 @@ export function findHoles(search: HoleSearch): HoleSearchResult {
   const { segments, logStartOffset, gaps, firstDirtyOffset } = search
   const holes: Hole[] = []
   const unrecorded: SegmentExtent[] = []
-  const first = segments[0] as Segment
-  if (first.baseOffset > logStartOffset) {
-    holes.push({ path: first.path, fromOffset: logStartOffset, untilOffset: first.baseOffset })
+  const firstSegment = segments[0] as Segment
+  if (firstSegment.baseOffset > logStartOffset) {
+    holes.push({ path: firstSegment.path, fromOffset: logStartOffset, untilOffset: firstSegment.baseOffset })
   }
   for (const segment of segments.slice(0, -1)) {
     // `endOffset` is where the next segment begins.
     const { baseOffset, sizeBytes, endOffset, path } = segment
-    const recorded = gaps.extentsAt(baseOffset)
-    if (recorded.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
-    const sealed = segment.footerExtent()
-    const known = sealed === null ? recorded : [...recorded, sealed]
-    const recordedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
+    const recordedExtents = gaps.extentsAt(baseOffset)
+    if (recordedExtents.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
+    const footerExtent = segment.footerExtent()
+    const knownExtents = footerExtent === null ? recordedExtents : [...recordedExtents, footerExtent]
+    const recordedEnd = Math.max(
+      baseOffset,
+      ...knownExtents.filter(extent => extent.sizeBytes === sizeBytes).map(endOf)
+    )
     const wasCompacted = baseOffset < firstDirtyOffset
-    // Earlier releases kept the extent in the index footer alone. Without it, only the cleaner checkpoint is left to go
-    // by.
-    const isPresumedGap = wasCompacted && !gaps.hadFile && sealed === null
+    // Earlier releases stored the extent only in the index footer. If that is missing, rely on the cleaner checkpoint.
+    const isPresumedGap = wasCompacted && !gaps.hadFile && footerExtent === null
     if (recordedEnd >= endOffset || isPresumedGap) {
       if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)
-    } else if (sealed?.endOffset === endOffset || !reachesItsEnd(segment)) {
+    } else if (footerExtent?.endOffset === endOffset || !reachesItsEnd(segment)) {
       holes.push({ path, fromOffset: Math.max(recordedEnd, endOfBatches(segment)), untilOffset: endOffset })
     }
   }

@@ -1,4 +1,4 @@
-// Finds how far a log reached that cannot be opened, so that an election can compare it with other replicas.
+// Finds the last valid batch of a log that cannot be opened, so that a leader election can compare replicas.
 import { type Disk, type DiskFile, withFile } from '@streambus/base'
 import { CORRUPT_SUFFIX, parseLogFileName } from '../file-names.ts'
 import { MAX_RELATIVE_OFFSET } from '../roll-policy.ts'
@@ -18,29 +18,29 @@ export interface LastBatch {
 export function findLastBatch(disk: Disk, directory: string): LastBatch | null {
   if (!disk.exists(directory)) return null
   const files = disk.list(directory).flatMap(({ name }) => {
-    const parsed = parseLogFileName(name.endsWith(CORRUPT_SUFFIX) ? name.slice(0, -CORRUPT_SUFFIX.length) : name)
-    return parsed?.kind === 'log' ? [{ name, baseOffset: parsed.baseOffset }] : []
+    const parsedName = parseLogFileName(name.endsWith(CORRUPT_SUFFIX) ? name.slice(0, -CORRUPT_SUFFIX.length) : name)
+    return parsedName?.kind === 'log' ? [{ name, baseOffset: parsedName.baseOffset }] : []
   })
-  let last: LastBatch | null = null
+  let lastBatch: LastBatch | null = null
   let lastBaseOffset = -1
   for (const { name, baseOffset } of files.sort((a, b) => b.baseOffset - a.baseOffset)) {
     if (baseOffset < lastBaseOffset) break
-    const found = withFile(disk, `${directory}/${name}`, { readOnly: true }, file => lastBatchIn(file, baseOffset))
-    if (found === null || found.endOffset <= (last?.endOffset ?? -1)) continue
-    last = found
+    const candidate = withFile(disk, `${directory}/${name}`, { readOnly: true }, file => lastBatchIn(file, baseOffset))
+    if (candidate === null || candidate.endOffset <= (lastBatch?.endOffset ?? -1)) continue
+    lastBatch = candidate
     lastBaseOffset = baseOffset
   }
-  return last
+  return lastBatch
 }
 
 /**
- * The CRC covers neither base offset nor leader epoch. So a batch directly after a valid one is counted from that one's
- * end, unless the file has shown a gap before, as only compacted segments do; and the epoch is at least the one that
- * the two batches before agree on.
+ * Finds a file's last valid batch. The CRC covers neither base offset nor leader epoch, so both may be corrupt. The
+ * base offset is therefore derived from the preceding batch, if that is valid and no compaction gap has been seen. The
+ * epoch is raised to at least the lower epoch of the two preceding batches.
  */
 function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
   const until = file.sizeBytes()
-  let last: LastBatch | null = null
+  let lastBatch: LastBatch | null = null
   let endOffset = baseOffset
   /** Where the previous batch ends according to its own header. */
   let claimedEnd = baseOffset
@@ -52,18 +52,18 @@ function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
     const { batch } = scanner
     let isAdjacent = from === 0
     while (scanner.next() === 'batch' && scanner.hasValidCrc()) {
-      const isPossible = batch.baseOffset >= endOffset && batch.lastOffset - baseOffset <= MAX_RELATIVE_OFFSET
-      // A jump is real if the next batch continues above it.
+      const isOffsetInRange = batch.baseOffset >= endOffset && batch.lastOffset - baseOffset <= MAX_RELATIVE_OFFSET
+      // An offset jump is a compaction gap, not corruption, if the next batch continues from the higher offset.
       if (claimedEnd > endOffset && batch.baseOffset >= claimedEnd) isCompacted = true
-      const isTrusted = isPossible && (isCompacted || !isAdjacent)
+      const isTrusted = isOffsetInRange && (isCompacted || !isAdjacent)
       endOffset = (isTrusted ? batch.baseOffset : endOffset) + batch.lastOffsetDelta + 1
       claimedEnd = batch.lastOffset + 1
-      last = { leaderEpoch: Math.max(batch.leaderEpoch, confirmedEpoch), endOffset }
+      lastBatch = { leaderEpoch: Math.max(batch.leaderEpoch, confirmedEpoch), endOffset }
       confirmedEpoch = Math.min(batch.leaderEpoch, previousEpoch)
       previousEpoch = batch.leaderEpoch
       isAdjacent = true
     }
     from = findValidBatch(file, { from: scanner.position + 1, until }, endOffset)
   }
-  return last
+  return lastBatch
 }

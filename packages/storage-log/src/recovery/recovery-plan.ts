@@ -16,11 +16,11 @@ export interface RecoveryPlan {
   readonly quarantined: string | null
   /** Files to delete, in this order. */
   readonly deletions: readonly string[]
-  /** Base offsets of the segments to open, ascending. The last one is the active one. Empty: create the first. */
+  /** The base offsets of the segments to open, ascending. The last is active. If empty, a segment must be created. */
   readonly segments: readonly number[]
   /** Offsets of the producer snapshots, newest first. */
   readonly snapshots: readonly number[]
-  /** Whether the active segment is created, trusted, or scanned from `recoveryPoint` on. */
+  /** Whether the active segment is created, accepted without a scan, or scanned from `recoveryPoint` on. */
   readonly activeMode: 'create' | 'trust' | 'scan'
   /** Invalid bytes below this offset are corruption, not a torn tail. CRCs are verified from this offset on. */
   readonly recoveryPoint: number
@@ -28,38 +28,40 @@ export interface RecoveryPlan {
 
 /** Plans recovery from the directory listing and the checkpoints. It does no I/O, so tests can tabulate every case. */
 export function planRecovery(input: RecoveryInput): RecoveryPlan {
-  const bases = offsetsOf(input.names, 'log')
+  const baseOffsets = offsetsOf(input.names, 'log')
   // Segments below the log start offset are deleted. A crash during their deletion may have left any of them.
-  const retained = bases.filter((_, i) => i === bases.length - 1 || (bases[i + 1] as number) > input.logStartOffset)
-  const active = retained.at(-1)
+  const retainedOffsets = baseOffsets.filter(
+    (_, i) => i === baseOffsets.length - 1 || (baseOffsets[i + 1] as number) > input.logStartOffset
+  )
+  const activeBaseOffset = retainedOffsets.at(-1)
   return {
     quarantined: input.names.find(name => name.endsWith(CORRUPT_SUFFIX)) ?? null,
     deletions: [
       ...input.names.filter(name => LEFTOVER_SUFFIXES.some(suffix => name.endsWith(suffix))),
-      ...bases.filter(base => !retained.includes(base)).map(base => logFileName(base, 'log')),
-      ...orphans(input.names, retained)
+      ...baseOffsets.filter(base => !retainedOffsets.includes(base)).map(base => logFileName(base, 'log')),
+      ...orphanedIndexes(input.names, retainedOffsets)
     ],
-    segments: retained,
+    segments: retainedOffsets,
     snapshots: offsetsOf(input.names, 'snapshot').reverse(),
-    activeMode: active === undefined ? 'create' : input.cleanStart ? 'trust' : 'scan',
+    activeMode: activeBaseOffset === undefined ? 'create' : input.cleanStart ? 'trust' : 'scan',
     // A roll fsyncs the old segment before the new one exists, so only the last one can hold unsynced batches.
-    recoveryPoint: Math.max(input.recoveryPoint, active ?? 0)
+    recoveryPoint: Math.max(input.recoveryPoint, activeBaseOffset ?? 0)
   }
 }
 
 function offsetsOf(names: readonly string[], kind: 'log' | 'snapshot'): number[] {
   const offsets: number[] = []
   for (const name of names) {
-    const parsed = parseLogFileName(name)
-    if (parsed?.kind === kind) offsets.push(parsed.baseOffset)
+    const parsedName = parseLogFileName(name)
+    if (parsedName?.kind === kind) offsets.push(parsedName.baseOffset)
   }
   return offsets.sort((a, b) => a - b)
 }
 
 /** Returns the index files whose segment is missing. */
-function orphans(names: readonly string[], segments: readonly number[]): string[] {
+function orphanedIndexes(names: readonly string[], segments: readonly number[]): string[] {
   return names.filter(name => {
-    const parsed = parseLogFileName(name)
-    return parsed !== null && parsed.kind.endsWith('index') && !segments.includes(parsed.baseOffset)
+    const parsedName = parseLogFileName(name)
+    return parsedName !== null && parsedName.kind.endsWith('index') && !segments.includes(parsedName.baseOffset)
   })
 }

@@ -19,7 +19,7 @@ export interface ScanResult {
   /** Where the valid batches end. */
   readonly validBytes: number
   readonly endOffset: number
-  /** Where the first batch begins that was not known to be durable. */
+  /** The position of the first batch that was not known to be durable. */
   readonly unsyncedPosition: number
   /** Why the batch at `validBytes` was not accepted; null when the file ends there. */
   readonly reason: string | null

@@ -57,7 +57,7 @@ export interface RecoveredLog {
   readonly mayHaveRestoredSegments?: boolean
 }
 
-/** The small files of a log that recovery reads and updates. */
+/** The metadata files of a log that recovery reads and updates. */
 type LogFiles = Pick<RecoveredLog, 'epochs' | 'snapshots' | 'gaps' | 'lost'>
 
 /**
@@ -69,15 +69,15 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const { context, nowMs } = options
   const { disk, directory } = context
   makeDurableDirectory(disk, directory)
-  const found = namesIn(disk, directory)
+  const initialNames = namesIn(disk, directory)
   // List again only after a change: listing thousands of directories twice adds seconds to startup.
-  const names = recoverSwaps(disk, directory, found) === 0 ? found : namesIn(disk, directory)
+  const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
   const start = findLogStart(options)
-  const deletable = deletableBelow(start, names)
+  const deletableOffset = deletableBelow(start, names)
   // Ignore a recovery point among deleted records, whose absence is not data loss.
-  const recoveryPoint = options.recoveryPoint > deletable ? options.recoveryPoint : 0
-  const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletable })
-  if (plan.quarantined !== null) throw stillQuarantined(directory, plan.quarantined)
+  const recoveryPoint = options.recoveryPoint > deletableOffset ? options.recoveryPoint : 0
+  const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletableOffset })
+  if (plan.quarantined !== null) throw stillQuarantinedError(directory, plan.quarantined)
   for (const name of plan.deletions) disk.unlink(`${directory}/${name}`)
 
   const segments = plan.segments.map((baseOffset, i) =>
@@ -97,11 +97,11 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
-  const floor = decideLogStart(options, start, endOffset)
-  // The checkpoint of the log directory may hold a log start that a lost first segment has raised.
-  if (start.isOwn) lost.truncateFromStart(floor)
-  if (lost.problem !== null) assumeAllLost({ ...options, lost }, floor, endOffset)
-  if (endOffset < floor) return resetToLogStart(options, files, segments, floor)
+  const startOffset = decideLogStart(options, start, endOffset)
+  // Trust only the partition's own file: a lost first segment may have raised the directory's checkpointed log start.
+  if (start.isOwn) lost.truncateFromStart(startOffset)
+  if (lost.problem !== null) assumeAllLost({ ...options, lost }, startOffset, endOffset)
+  if (endOffset < startOffset) return resetToLogStart(options, files, segments, startOffset)
   if (epochs.problem !== null) reportEpochs(options, epochs.problem)
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
   else epochs.rebuild(epochStartsOf(context, names, segments))
@@ -110,17 +110,17 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const producers = loadProducerState(replay, endOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
   const mayHaveRestoredSegments = lost.all.length > 0 || segments.some(segment => files.gaps.isReplaced(segment))
-  recordHoles({ ...options, ...files }, segments, floor)
+  recordHoles({ ...options, ...files }, segments, startOffset)
   for (const segment of segments.slice(0, -1)) segment.release()
-  const logStartOffset = Math.max(floor, segments[0]?.baseOffset ?? 0)
+  const logStartOffset = Math.max(startOffset, segments[0]?.baseOffset ?? 0)
   epochs.truncateFromStart(logStartOffset)
   // Replace a corrupt log start file, so that it is reported only once.
-  if (start.problem !== null) writeLogStart(disk, directory, floor)
+  if (start.problem !== null) writeLogStart(disk, directory, startOffset)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
   return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched, mayHaveRestoredSegments }
 }
 
-interface FoundLogStart {
+interface StoredLogStart {
   readonly offset: number
   /** Whether the offset comes from the partition's own file. */
   readonly isOwn: boolean
@@ -130,44 +130,44 @@ interface FoundLogStart {
 /**
  * Reads the log start offset from the partition's own file. Falls back on the higher of its copy and the checkpoint.
  */
-function findLogStart({ context, logStartOffset }: RecoverOptions): FoundLogStart {
+function findLogStart({ context, logStartOffset }: RecoverOptions): StoredLogStart {
   const { offset, problem } = readLogStart(context.disk, context.directory)
   if (offset !== null) return { offset, isOwn: true, problem }
-  const copied = readLogStart(context.disk, context.directory, LOG_START_COPY).offset ?? 0
-  return { offset: Math.max(logStartOffset, copied), isOwn: false, problem }
+  const backupOffset = readLogStart(context.disk, context.directory, LOG_START_COPY).offset ?? 0
+  return { offset: Math.max(logStartOffset, backupOffset), isOwn: false, problem }
 }
 
 /**
  * The offset below which segments may be deleted. A fallback log start offset counts only if it is within the log,
  * because the log may since have been reset to a lower offset.
  */
-function deletableBelow(start: FoundLogStart, names: readonly string[]): number {
+function deletableBelow(start: StoredLogStart, names: readonly string[]): number {
   if (start.isOwn) return start.offset
-  const isBeyond = names.some(name => {
+  const isWithinLog = names.some(name => {
     const file = parseLogFileName(name)
     return file?.kind === 'log' && file.baseOffset >= start.offset
   })
-  return isBeyond ? start.offset : 0
+  return isWithinLog ? start.offset : 0
 }
 
 /** Chooses the log start offset of a log that ends at `endOffset`, and reports an invalid file or checkpoint. */
-function decideLogStart(options: RecoverOptions, start: FoundLogStart, endOffset: number): number {
+function decideLogStart(options: RecoverOptions, start: StoredLogStart, endOffset: number): number {
   const offset = start.isOwn || start.offset <= endOffset ? start.offset : 0
   if (start.problem === null && offset === start.offset) return offset
   const problem = start.problem ?? `it is missing, and the checkpoint has ${start.offset}, beyond the end ${endOffset}`
-  const known =
+  const outcome =
     offset > 0 ? `the log starts at offset ${offset}, according to the last checkpoint` : 'nothing is deleted'
   const path = `${options.context.directory}/${LOG_START_FILE}`
-  options.probe.fileIgnored({ path, problem, consequence: `${known}; records deleted since then may reappear` })
+  options.probe.fileIgnored({ path, problem, consequence: `${outcome}; records deleted since then may reappear` })
   return offset
 }
 
-function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], floor: number): void {
+function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], startOffset: number): void {
   const { probe, gaps, lost, firstDirtyOffset } = options
-  const { holes, unrecorded } = findHoles({ segments, logStartOffset: floor, gaps, firstDirtyOffset })
+  const { holes, unrecorded } = findHoles({ segments, logStartOffset: startOffset, gaps, firstDirtyOffset })
   for (const hole of holes) {
     probe.holeFound(hole)
-    lost.add({ fromOffset: Math.max(hole.fromOffset, floor), untilOffset: hole.untilOffset })
+    lost.add({ fromOffset: Math.max(hole.fromOffset, startOffset), untilOffset: hole.untilOffset })
   }
   if (gaps.problem !== null) {
     const consequence = 'compaction gaps are read from the index files again'
@@ -178,21 +178,25 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
     lost.save()
     if (isFileDue || unrecorded.length > 0) gaps.record(unrecorded, segments)
   } catch (error) {
-    // A full disk must not keep the log offline: the next open finds the same.
+    // A full disk must not keep the log offline. The next open detects the same holes again.
     if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
   }
 }
 
-/** The log will end at `fromOffset`. The loss is durable before the checkpoint, its only evidence, is lowered. */
+/** Durably records the lost tail before lowering the recovery point, which is the only other evidence of the loss. */
 function recordLostTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
   options.lost.add({ fromOffset, untilOffset })
   options.lost.save()
   options.lowerRecoveryPoint(fromOffset)
 }
 
-/** The file exists only after a loss, so a corrupt one means that unknown offsets are lost. */
-function assumeAllLost({ lost, probe }: RecoverOptions & { lost: LostRanges }, floor: number, endOffset: number): void {
-  lost.add({ fromOffset: floor, untilOffset: Math.max(endOffset, floor + 1) })
+/** Marks all offsets as lost. The `lost-ranges` file is corrupt, and its existence proves that some were lost. */
+function assumeAllLost(
+  { lost, probe }: RecoverOptions & { lost: LostRanges },
+  startOffset: number,
+  endOffset: number
+): void {
+  lost.add({ fromOffset: startOffset, untilOffset: Math.max(endOffset, startOffset + 1) })
   const consequence = 'any record of the log may be missing'
   probe.fileIgnored({ path: lost.path, problem: lost.problem ?? '', consequence })
 }
@@ -271,10 +275,10 @@ function handleInvalidTail(
     if (path !== null) probe.tailSetAside({ path, bytes, fromOffset: endOffset, hasBatches: kind === 'lost-sectors' })
     return true
   }
-  const what = result.reason ?? `the file ends at offset ${endOffset}`
-  const follows = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
-  const why = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : follows
-  throw quarantine(active, options, { position, endOffset, reason: `${what}, and ${why}` })
+  const problem = result.reason ?? `the file ends at offset ${endOffset}`
+  const tailEvidence = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
+  const evidence = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : tailEvidence
+  throw quarantine(active, options, { position, endOffset, reason: `${problem}, and ${evidence}` })
 }
 
 /** Copies a torn tail to a `.torn` file for inspection. Returns its path, or null if the disk is full. */
@@ -286,9 +290,9 @@ function saveTornTail(active: Segment, position: number, fileBytes: number): str
     copy = disk.open(path, { create: true })
     copy.truncate(0)
     const chunk = Buffer.allocUnsafe(Math.min(COPY_CHUNK_BYTES, fileBytes - position))
-    for (let at = position; at < fileBytes; at += chunk.length) {
-      const count = active.handle.read(chunk.subarray(0, fileBytes - at), at)
-      copy.write([chunk.subarray(0, count)], at - position)
+    for (let readPosition = position; readPosition < fileBytes; readPosition += chunk.length) {
+      const count = active.handle.read(chunk.subarray(0, fileBytes - readPosition), readPosition)
+      copy.write([chunk.subarray(0, count)], readPosition - position)
     }
     copy.syncNow()
     // Make the copy durable before the truncation, so that a second power loss cannot lose both.
@@ -306,7 +310,7 @@ function saveTornTail(active: Segment, position: number, fileBytes: number): str
 function quarantine(
   segment: Segment,
   options: RecoverOptions & LogFiles,
-  { endOffset, ...at }: { endOffset: number; position: number; reason: string }
+  { endOffset, ...details }: { endOffset: number; position: number; reason: string }
 ): LogCorrupt {
   const { disk, directory } = options.context
   const quarantined = `${segment.path}${CORRUPT_SUFFIX}`
@@ -314,10 +318,10 @@ function quarantine(
   recordLostTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
   disk.rename(segment.path, quarantined)
   disk.syncDirectory(directory)
-  return new LogCorrupt({ path: segment.path, ...at, quarantined })
+  return new LogCorrupt({ path: segment.path, ...details, quarantined })
 }
 
-function stillQuarantined(directory: string, name: string): LogCorrupt {
+function stillQuarantinedError(directory: string, name: string): LogCorrupt {
   const quarantined = `${directory}/${name}`
   return new LogCorrupt({
     path: quarantined,
@@ -327,22 +331,29 @@ function stillQuarantined(directory: string, name: string): LogCorrupt {
   })
 }
 
-/** Resets a log that lies entirely below its log start offset. The next record gets the offset `floor`. */
+/** Resets a log that lies entirely below its log start offset. The next record gets `startOffset`. */
 function resetToLogStart(
   options: RecoverOptions,
   files: LogFiles,
-  found: readonly Segment[],
-  floor: number
+  oldSegments: readonly Segment[],
+  startOffset: number
 ): RecoveredLog {
   const { context, nowMs } = options
   const { epochs, snapshots } = files
-  for (const segment of found) deleteSegment(context, segment)
+  for (const segment of oldSegments) deleteSegment(context, segment)
   snapshots.dropAbove(-1)
-  epochs.truncateFromEnd(floor + 1)
-  epochs.truncateFromStart(floor)
-  const segments = [createSegment(context, floor, nowMs)]
+  epochs.truncateFromEnd(startOffset + 1)
+  epochs.truncateFromStart(startOffset)
+  const segments = [createSegment(context, startOffset, nowMs)]
   const producers = new ProducerState()
-  return { ...files, segments, durableEndOffset: floor, producers, logStartOffset: floor, isTailUntouched: false }
+  return {
+    ...files,
+    segments,
+    durableEndOffset: startOffset,
+    producers,
+    logStartOffset: startOffset,
+    isTailUntouched: false
+  }
 }
 
 /** Yields the epochs saved before compaction, then the epoch of every batch. A yielded object may be reused. */
@@ -352,15 +363,15 @@ function* epochStartsOf(
   segments: readonly Segment[]
 ): Generator<EpochStart, void> {
   const { endOffset } = segments.at(-1) as Segment
-  const saved = names.includes(COMPACTED_EPOCHS_FILE) ? readCompactedEpochs(disk, directory) : []
-  yield* saved.filter(({ baseOffset }) => baseOffset < endOffset)
+  const savedEpochs = names.includes(COMPACTED_EPOCHS_FILE) ? readCompactedEpochs(disk, directory) : []
+  yield* savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
   for (const segment of segments) {
     if (segment.sizeBytes === 0) continue
     const scanner = segment.scan()
     const { batch } = scanner
     while (segment.advance(scanner)) {
-      // An epoch that was not saved has all of its batches, so it does not start in the gap before them.
-      yield saved.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
+      // An unsaved epoch has lost no batches to compaction, so it starts at its first batch and not in a gap.
+      yield savedEpochs.length === 0 ? batch : { leaderEpoch: batch.leaderEpoch, baseOffset: batch.baseOffset }
     }
   }
 }

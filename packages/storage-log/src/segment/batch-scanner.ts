@@ -23,7 +23,7 @@ export class BatchScanner {
   #chunk: Buffer
   #chunkStart = 0
   #chunkBytes = 0
-  #next: number
+  #nextPosition: number
 
   /**
    * With `growTo`, each read is four times as large as the last, up to that size. It suits scans that are usually
@@ -32,7 +32,7 @@ export class BatchScanner {
   constructor(file: DiskFile, options: { from: number; until: number; chunkBytes: number; growTo?: number }) {
     this.#file = file
     this.#endPosition = options.until
-    this.#next = options.from
+    this.#nextPosition = options.from
     this.position = options.from
     const chunkBytes = Math.min(options.chunkBytes, Math.max(HEADER_BYTES, options.until - options.from))
     this.#chunkBytesMax = options.growTo ?? options.chunkBytes
@@ -40,17 +40,17 @@ export class BatchScanner {
   }
 
   next(): ScanStep {
-    this.position = this.#next
-    const left = this.#endPosition - this.position
-    if (left === 0) return 'end'
-    if (left < HEADER_BYTES || !this.#load(this.position)) return 'bad'
+    this.position = this.#nextPosition
+    const remainingBytes = this.#endPosition - this.position
+    if (remainingBytes === 0) return 'end'
+    if (remainingBytes < HEADER_BYTES || !this.#load(this.position)) return 'bad'
     this.batch.read(this.#chunk, this.position - this.#chunkStart)
-    if (!this.batch.isPlausible || this.batch.sizeBytes > left) return 'bad'
-    this.#next = this.position + this.batch.sizeBytes
+    if (!this.batch.isPlausible || this.batch.sizeBytes > remainingBytes) return 'bad'
+    this.#nextPosition = this.position + this.batch.sizeBytes
     return 'batch'
   }
 
-  /** The whole current batch, valid until `next`; null if the file ends inside it. A small one needs no read. */
+  /** The current batch's bytes, valid until `next`, or null if it is truncated. A buffered batch needs no read. */
   bytes(): Buffer | null {
     const start = this.position - this.#chunkStart
     const end = start + this.batch.sizeBytes
@@ -61,23 +61,23 @@ export class BatchScanner {
 
   /** Reads the current batch as a whole and compares its CRC. */
   hasValidCrc(): boolean {
-    let at = this.position + CRC_START
+    let position = this.position + CRC_START
     const end = this.position + this.batch.sizeBytes
-    const bytes = Buffer.allocUnsafe(Math.min(CRC_CHUNK_BYTES, end - at))
+    const bytes = Buffer.allocUnsafe(Math.min(CRC_CHUNK_BYTES, end - position))
     let crc = 0
-    while (at < end) {
-      const part = bytes.subarray(0, Math.min(bytes.length, end - at))
-      if (this.#file.read(part, at) !== part.length) return false
+    while (position < end) {
+      const part = bytes.subarray(0, Math.min(bytes.length, end - position))
+      if (this.#file.read(part, position) !== part.length) return false
       crc = crc32c(part, crc)
-      at += part.length
+      position += part.length
     }
     return crc === this.batch.crc
   }
 
   /** Makes the header at `position` available in the chunk. */
   #load(position: number): boolean {
-    const inChunk = position - this.#chunkStart
-    if (inChunk >= 0 && inChunk + HEADER_BYTES <= this.#chunkBytes) return true
+    const positionInChunk = position - this.#chunkStart
+    if (positionInChunk >= 0 && positionInChunk + HEADER_BYTES <= this.#chunkBytes) return true
     if (this.#chunkBytes > 0 && this.#chunk.length < this.#chunkBytesMax) {
       this.#chunk = Buffer.allocUnsafe(Math.min(this.#chunkBytesMax, this.#chunk.length * 4))
     }

@@ -23,7 +23,7 @@ export class OpenFiles {
   #newest: OpenFile | null = null
   #oldest: OpenFile | null = null
 
-  /** `max`: files that may be open at once, at least 1. */
+  /** `max` is the number of files that may be open at once, and must be at least 1. */
   constructor(max: number) {
     this.max = max
   }
@@ -51,15 +51,15 @@ export class OpenFiles {
 
   /** Evicts a file because the process has run out of descriptors. Returns true if one was closed. */
   makeRoom(): boolean {
-    const before = this.#count
-    this.#evict(null, before - 1)
-    return this.#count < before
+    const initialCount = this.#count
+    this.#evict(null, initialCount - 1)
+    return this.#count < initialCount
   }
 
-  #evict(opened: OpenFile | null, max: number): void {
+  #evict(openedFile: OpenFile | null, max: number): void {
     let candidate = this.#oldest
-    for (let tried = 0; tried < CANDIDATES_MAX && this.#count > max; tried++) {
-      if (candidate === null || candidate === opened) return
+    for (let attempts = 0; attempts < CANDIDATES_MAX && this.#count > max; attempts++) {
+      if (candidate === null || candidate === openedFile) return
       const next: OpenFile | null = candidate.newer
       candidate.tryEvict()
       candidate = next

@@ -122,12 +122,12 @@ export function emptyRead(nextOffset: number): ReadResult {
  */
 export function readBatches(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options
-  const available = segment.sizeBytes - position
-  const readBytes = Math.min(available, Math.max(bytesMax, HEADER_BYTES))
+  const availableBytes = segment.sizeBytes - position
+  const readBytes = Math.min(availableBytes, Math.max(bytesMax, HEADER_BYTES))
   if (readBytes > bytesAtOnce) return readDeferred(segment, position, host, options)
-  let pooled = fill(segment, position, pool, readBytes)
+  let pooled = readIntoPooledBuffer(segment, position, pool, readBytes)
   const firstBytes = readSizeInBytes(pooled, 0)
-  if (firstBytes < HEADER_BYTES || firstBytes > available) {
+  if (firstBytes < HEADER_BYTES || firstBytes > availableBytes) {
     pool.give(pooled)
     throw invalidSizeError(segment, position, firstBytes)
   }
@@ -136,7 +136,7 @@ export function readBatches(segment: Segment, position: number, host: ReadHost, 
   if (limit > readBytes) {
     pool.give(pooled)
     if (limit > bytesAtOnce) return readDeferred(segment, position, host, options)
-    pooled = fill(segment, position, pool, limit)
+    pooled = readIntoPooledBuffer(segment, position, pool, limit)
   }
   const { endBytes, nextOffset } = new WholeBatches(segment, position, pooled.subarray(0, limit), options.untilOffset)
   if (endBytes === 0) {
@@ -153,19 +153,23 @@ function readDeferred(segment: Segment, position: number, host: ReadHost, option
   const { fromOffset, untilOffset, bytesMax, minOneBatch, bytesAtOnce = 0 } = options
   const scanner = segment.scanNear(position)
   if (!segment.advance(scanner)) return emptyRead(fromOffset)
-  const first = scanner.batch
-  const isLarge = first.sizeBytes > bytesMax
-  if (first.lastOffset >= untilOffset || (isLarge && !minOneBatch))
-    return emptyReadOrThrow(segment, position, first.lastOffset, options)
-  const end = isLarge
-    ? { position: position + first.sizeBytes, offset: first.lastOffset + 1 }
+  const firstBatch = scanner.batch
+  const exceedsLimit = firstBatch.sizeBytes > bytesMax
+  if (firstBatch.lastOffset >= untilOffset || (exceedsLimit && !minOneBatch))
+    return emptyReadOrThrow(segment, position, firstBatch.lastOffset, options)
+  const end = exceedsLimit
+    ? { position: position + firstBatch.sizeBytes, offset: firstBatch.lastOffset + 1 }
     : (segment.findEnd(position, position + bytesMax, untilOffset) ??
-      segment.scanToEnd(position, position + Math.min(bytesMax, first.sizeBytes + UNINDEXED_SCAN_BYTES), untilOffset))
+      segment.scanToEnd(
+        position,
+        position + Math.min(bytesMax, firstBatch.sizeBytes + UNINDEXED_SCAN_BYTES),
+        untilOffset
+      ))
   const bytes = end.position - position
   segment.cursors.remember(end.offset, end.position)
   const hasFirstChunk = bytesAtOnce >= CHUNK_BYTES || bytes <= bytesAtOnce
   const chunkBytes = Math.min(bytes, hasFirstChunk ? bytesAtOnce : HEADER_BYTES)
-  const pooled = fill(segment, position, hasFirstChunk ? host.pool : UNPOOLED_BUFFERS, chunkBytes)
+  const pooled = readIntoPooledBuffer(segment, position, hasFirstChunk ? host.pool : UNPOOLED_BUFFERS, chunkBytes)
   if (bytes <= bytesAtOnce) return new PooledRead(host.pool, pooled, bytes, end.offset)
   return new DeferredRead({
     file: segment.borrow(),
@@ -205,22 +209,22 @@ class WholeBatches {
       this.nextOffset = segment.endOffset
       return
     }
-    let at = segment.skippable(bytes, position, untilOffset)
-    if (at > 0) {
-      this.endBytes = at
-      this.nextOffset = readBaseOffset(bytes, at)
+    let batchStart = segment.skippable(bytes, position, untilOffset)
+    if (batchStart > 0) {
+      this.endBytes = batchStart
+      this.nextOffset = readBaseOffset(bytes, batchStart)
     }
-    while (at + HEADER_BYTES <= bytes.length) {
-      const end = at + readSizeInBytes(bytes, at)
-      const lastOffset = readLastOffset(bytes, at)
-      if (end > bytes.length || end <= at || lastOffset >= untilOffset) break
-      this.endBytes = at = end
+    while (batchStart + HEADER_BYTES <= bytes.length) {
+      const end = batchStart + readSizeInBytes(bytes, batchStart)
+      const lastOffset = readLastOffset(bytes, batchStart)
+      if (end > bytes.length || end <= batchStart || lastOffset >= untilOffset) break
+      this.endBytes = batchStart = end
       this.nextOffset = lastOffset + 1
     }
   }
 }
 
-function fill(segment: Segment, position: number, pool: ReadBufferPool, bytes: number): Buffer {
+function readIntoPooledBuffer(segment: Segment, position: number, pool: ReadBufferPool, bytes: number): Buffer {
   const pooled = pool.take(bytes)
   const view = pooled.length === bytes ? pooled : pooled.subarray(0, bytes)
   let count = 0

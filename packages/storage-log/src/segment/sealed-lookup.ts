@@ -31,15 +31,16 @@ export class SealedLookup {
 
   /** Finds the last index entry at or before both `offset` and `positionMax`. */
   floorWithin(positionMax: number, offset: number): number {
-    const relative = offset - this.#segment.baseOffset
-    const isBelow = (bytes: Buffer, at: number): boolean =>
-      bytes.readInt32BE(at) <= relative && bytes.readInt32BE(at + 4) <= positionMax
+    const relativeOffset = offset - this.#segment.baseOffset
+    const isBelow = (bytes: Buffer, entryStart: number): boolean =>
+      bytes.readInt32BE(entryStart) <= relativeOffset && bytes.readInt32BE(entryStart + 4) <= positionMax
     return this.#withIndexFile('index', file => {
-      const [entry] = pageBefore(file, { entryBytes: INDEX_ENTRY_BYTES, count: 1, isBelow })
+      const [entry] = findLastEntries(file, { entryBytes: INDEX_ENTRY_BYTES, count: 1, isBelow })
       if (entry === undefined) return 0
       const position = entry.readInt32BE(4)
       const scanner = this.#scannerAt(position, HEADER_BYTES)
-      const isValid = scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absolute(entry.readInt32BE(0))
+      const isValid =
+        scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absoluteOffset(entry.readInt32BE(0))
       return isValid ? position : UNKNOWN
     })
   }
@@ -49,18 +50,18 @@ export class SealedLookup {
    * entry is used too, because an entry with a corrupt offset may still point to a batch with the same timestamp.
    */
   positionForTimestamp(timestamp: number): number {
-    const entries = this.#withIndexFile('timeindex', file => lastEntries(file, timestamp))
+    const entries = this.#withIndexFile('timeindex', file => lastTimeEntries(file, timestamp))
     if (entries === UNKNOWN) return UNKNOWN
     let position = entries.length < 2 ? 0 : Number.POSITIVE_INFINITY
     for (const entry of entries) {
-      const at = this.#positionOfBatch(this.#absolute(entry.readInt32BE(8)), readTimestamp(entry, 0))
-      if (at === UNKNOWN) return UNKNOWN
-      position = Math.min(position, at)
+      const batchPosition = this.#positionOfBatch(this.#absoluteOffset(entry.readInt32BE(8)), readTimestamp(entry, 0))
+      if (batchPosition === UNKNOWN) return UNKNOWN
+      position = Math.min(position, batchPosition)
     }
     return position
   }
 
-  /** Where the batch begins that ends with this offset and has this maximum timestamp. */
+  /** The position of the batch with this last offset and maximum timestamp, or UNKNOWN. */
   #positionOfBatch(lastOffset: number, maxTimestamp: number): number {
     const from = this.floorPosition(lastOffset)
     const scanner = from === UNKNOWN ? null : this.#scannerAt(from, LOOKUP_CHUNK_BYTES)
@@ -72,7 +73,7 @@ export class SealedLookup {
     return UNKNOWN
   }
 
-  #absolute(relativeOffset: number): number {
+  #absoluteOffset(relativeOffset: number): number {
     return this.#segment.baseOffset + relativeOffset
   }
 
@@ -98,39 +99,39 @@ export class SealedLookup {
   }
 }
 
-function readTimestamp(bytes: Buffer, at: number): number {
-  return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
+function readTimestamp(bytes: Buffer, entryStart: number): number {
+  return bytes.readInt32BE(entryStart) * 2 ** 32 + bytes.readUInt32BE(entryStart + 4)
 }
 
 /** Returns up to two of the last time index entries below `timestamp`. */
-function lastEntries(file: DiskFile, timestamp: number): readonly Buffer[] {
-  const isBelow = (bytes: Buffer, at: number): boolean => readTimestamp(bytes, at) < timestamp
-  return pageBefore(file, { entryBytes: TIME_ENTRY_BYTES, count: 2, isBelow })
+function lastTimeEntries(file: DiskFile, timestamp: number): readonly Buffer[] {
+  const isBelow = (bytes: Buffer, entryStart: number): boolean => readTimestamp(bytes, entryStart) < timestamp
+  return findLastEntries(file, { entryBytes: TIME_ENTRY_BYTES, count: 2, isBelow })
 }
 
 interface EntrySearch {
   readonly entryBytes: number
   readonly count: number
-  readonly isBelow: (bytes: Buffer, at: number) => boolean
+  readonly isBelow: (bytes: Buffer, entryStart: number) => boolean
 }
 
 /** The last `count` entries that satisfy `isBelow`. The entries that satisfy it must be a prefix of the file. */
-function pageBefore(file: DiskFile, { entryBytes, count, isBelow }: EntrySearch): readonly Buffer[] {
+function findLastEntries(file: DiskFile, { entryBytes, count, isBelow }: EntrySearch): readonly Buffer[] {
   let low = 0
   let high = Math.floor(file.sizeBytes() / entryBytes)
-  const one = Buffer.allocUnsafe(entryBytes)
+  const entryBuffer = Buffer.allocUnsafe(entryBytes)
   while (high - low > PAGE_ENTRIES) {
     const middle = (low + high) >>> 1
-    file.read(one, middle * entryBytes)
-    if (isBelow(one, 0)) low = middle + 1
+    file.read(entryBuffer, middle * entryBytes)
+    if (isBelow(entryBuffer, 0)) low = middle + 1
     else high = middle
   }
   const first = Math.max(0, low - count)
   const page = Buffer.allocUnsafe((high - first) * entryBytes)
-  let at = file.read(page, first * entryBytes) - entryBytes
-  while (at >= 0 && !isBelow(page, at)) at -= entryBytes
+  let entryStart = file.read(page, first * entryBytes) - entryBytes
+  while (entryStart >= 0 && !isBelow(page, entryStart)) entryStart -= entryBytes
   const entries: Buffer[] = []
-  for (let from = at; from >= 0 && entries.length < count; from -= entryBytes) {
+  for (let from = entryStart; from >= 0 && entries.length < count; from -= entryBytes) {
     entries.unshift(page.subarray(from, from + entryBytes))
   }
   return entries

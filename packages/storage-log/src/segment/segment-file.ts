@@ -1,4 +1,4 @@
-// The file handle of a segment: opened when needed, closed to free descriptors, and lent to slow reads.
+// The file handle of a segment: opened on demand, closed to free descriptors, and kept open for deferred reads.
 import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isOutOfDescriptors, LogCorrupt, RecordsGone } from '../errors.ts'
 import type { OpenFile, OpenFiles } from './open-files.ts'
@@ -35,7 +35,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   #syncedWrites = 0
   #syncsInFlight = 0
   #isClosePending = false
-  #borrowers = 0
+  #borrowerCount = 0
   #isHeldByBorrowers = false
   /** The lowest truncation point while the file was borrowed. Borrowers must not read past it. */
   #borrowLimitBytes = Number.POSITIVE_INFINITY
@@ -80,7 +80,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   }
 
   borrow(): BorrowedFile {
-    this.#borrowers++
+    this.#borrowerCount++
     return this
   }
 
@@ -93,8 +93,8 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   }
 
   endBorrow(): void {
-    this.#borrowers--
-    if (this.#borrowers > 0) return
+    this.#borrowerCount--
+    if (this.#borrowerCount > 0) return
     this.#borrowLimitBytes = Number.POSITIVE_INFINITY
     if (this.#isHeldByBorrowers) this.close()
   }
@@ -105,7 +105,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     this.#options.openFiles.opened(this)
   }
 
-  /** Throws DiskError; then the bytes from `position` on are unknown. */
+  /** Writes at `position`. After a DiskError, the file's contents from `position` on are undefined. */
   write(parts: readonly Uint8Array[], position: number): void {
     const { handle } = this
     this.#writes++
@@ -115,7 +115,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   truncate(sizeBytes: number): void {
     const { handle } = this
     this.#writes++
-    if (this.#borrowers > 0) this.#borrowLimitBytes = Math.min(this.#borrowLimitBytes, sizeBytes)
+    if (this.#borrowerCount > 0) this.#borrowLimitBytes = Math.min(this.#borrowLimitBytes, sizeBytes)
     handle.truncate(sizeBytes)
   }
 
@@ -156,7 +156,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
    * Closes the file. A borrowed file stays open until it is released, because its path may be reused for another file.
    */
   close(): void {
-    this.#isHeldByBorrowers = this.#borrowers > 0
+    this.#isHeldByBorrowers = this.#borrowerCount > 0
     if (!this.#isHeldByBorrowers) return this.#close()
     try {
       void this.handle
@@ -168,7 +168,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     }
   }
 
-  /** A descriptor must not be closed under a running fsync: the number could be another file's by then. */
+  /** Closes the descriptor once no fsync is in flight, because its number could be reused for another file. */
   #close(): void {
     this.#isClosePending = this.#syncsInFlight > 0
     if (this.#handle === null || this.#isClosePending) return

@@ -43,18 +43,18 @@ export class SegmentIndexes {
   readonly #intervalBytes: number
   readonly #onRebuilt: (path: string, fault: IndexFault) => void
   #offsets = new OffsetIndex()
-  #times = new TimeIndex()
-  #aborted: AbortedTransaction[] = []
-  /** The aborted transactions are known for markers below this offset; −1: for none. */
+  #timeIndex = new TimeIndex()
+  #abortedTransactions: AbortedTransaction[] = []
+  /** All transactions aborted by markers below this offset are known. −1 if the index is not loaded. */
   #abortedUntil = -1
-  #sealedUntil = -1
+  #footerEndOffset = -1
   #maxTimestampMs = -1
   #maxTimestampOffset = -1
   #bytesSinceEntry = 0
   /** The numbers of entries already written to the index files. */
-  #savedOffsets = 0
-  #savedTimes = 0
-  #savedEnd = -1
+  #savedOffsetEntries = 0
+  #savedTimeEntries = 0
+  #savedEndOffset = -1
   #isLoaded = false
   /** Size of the index files when they were last measured. */
   #fileBytes = 0
@@ -72,7 +72,7 @@ export class SegmentIndexes {
 
   /** The size of the larger index file after one more entry. */
   get sizeBytes(): number {
-    return Math.max(this.#offsets.sizeBytes + 8, this.#times.sizeBytes + 12)
+    return Math.max(this.#offsets.sizeBytes + 8, this.#timeIndex.sizeBytes + 12)
   }
 
   /** Total size of the index files at the last `measureFiles`. */
@@ -104,54 +104,54 @@ export class SegmentIndexes {
 
   /** The end offset in the `.txnindex` footer when that was last read, or −1 if there was none. */
   get footerEndOffset(): number {
-    return this.#sealedUntil
+    return this.#footerEndOffset
   }
 
   get aborted(): readonly AbortedTransaction[] {
-    return this.#aborted
+    return this.#abortedTransactions
   }
 
   addAborted(transaction: AbortedTransaction): void {
-    this.#aborted.push(transaction)
+    this.#abortedTransactions.push(transaction)
   }
 
   /** Sets the aborted transactions that a replay found below `untilOffset`. */
   setAborted(aborted: AbortedTransaction[], untilOffset: number): void {
-    this.#aborted = aborted
+    this.#abortedTransactions = aborted
     this.#abortedUntil = untilOffset
   }
 
   /** Clears the indexes, for an empty segment or before a rebuild. */
   reset(): void {
     this.#offsets.clear()
-    this.#times.clear()
+    this.#timeIndex.clear()
     this.#maxTimestampMs = -1
     this.#maxTimestampOffset = -1
     this.#bytesSinceEntry = 0
-    this.#aborted = []
+    this.#abortedTransactions = []
     this.#abortedUntil = this.#segment.baseOffset
-    this.#savedOffsets = 0
-    this.#savedTimes = 0
-    this.#savedEnd = -1
+    this.#savedOffsetEntries = 0
+    this.#savedTimeEntries = 0
+    this.#savedEndOffset = -1
     this.#isLoaded = true
   }
 
   /** Frees the indexes' memory. Unsaved entries are rebuilt at the next load. */
   unload(): void {
     this.#offsets = new OffsetIndex()
-    this.#times = new TimeIndex()
-    this.#aborted = []
+    this.#timeIndex = new TimeIndex()
+    this.#abortedTransactions = []
     this.#abortedUntil = -1
     this.#isLoaded = false
   }
 
-  // Four numbers instead of an object: this runs once per append.
+  // Takes four numbers to avoid allocating an object on every append.
   add(position: number, sizeBytes: number, lastOffset: number, maxTimestamp: number): void {
-    this.#raiseMaximum(lastOffset, maxTimestamp)
+    this.#updateMaxTimestamp(lastOffset, maxTimestamp)
     if (this.#bytesSinceEntry > this.#intervalBytes) {
       const { baseOffset } = this.#segment
       this.#offsets.append(lastOffset - baseOffset, position)
-      this.#times.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
+      this.#timeIndex.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
       this.#bytesSinceEntry = 0
     }
     this.#bytesSinceEntry += sizeBytes
@@ -170,7 +170,7 @@ export class SegmentIndexes {
     const endOffset = this.#loadFiles(knownEnd)
     this.#isLoaded = true
     if (endOffset >= 0) return endOffset
-    this.#onRebuilt(this.#segment.path, this.#isComplete() ? 'wrong' : 'missing')
+    this.#onRebuilt(this.#segment.path, this.#hasAllIndexFiles() ? 'wrong' : 'missing')
     return Math.max(knownEnd, this.rebuild())
   }
 
@@ -215,15 +215,15 @@ export class SegmentIndexes {
     const isShort = this.#segment.sizeBytes <= this.#intervalBytes
     if (file === null || isShort || !this.#readEntries()) return this.#resumeAtStart()
     const { aborted, footer } = file
-    const known = Math.min(offset, footer.endOffset) - this.#segment.baseOffset - 1
-    const entry = this.#offsets.floorByOffset(known)
+    const relativeOffsetMax = Math.min(offset, footer.endOffset) - this.#segment.baseOffset - 1
+    const entry = this.#offsets.floorByOffset(relativeOffsetMax)
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
     const header = entry < 0 ? null : this.#headerAt(position)
     if (header === null || !this.#isEntryValid(entry)) return this.#resumeAtStart()
     this.#offsets.truncateToPosition(position)
-    this.#times.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    this.#timeIndex.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
     // Make the next `add` recreate the index entry of the batch at `position`.
     this.#bytesSinceEntry = Number.POSITIVE_INFINITY
     this.#applyFooter(aborted, footer)
@@ -238,7 +238,7 @@ export class SegmentIndexes {
   #applyFooter(aborted: readonly AbortedTransaction[], footer: IndexFooter): void {
     this.#maxTimestampMs = footer.maxTimestampMs
     this.#maxTimestampOffset = footer.maxTimestampOffset
-    this.#aborted = [...aborted]
+    this.#abortedTransactions = [...aborted]
     this.#abortedUntil = footer.endOffset
   }
 
@@ -250,12 +250,12 @@ export class SegmentIndexes {
 
   /** Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
-    const entry = this.#times.lower(timestamp)
+    const entry = this.#timeIndex.lower(timestamp)
     // Use the preceding entry too: an entry with a corrupt offset may still point to a batch with the same timestamp.
     if (entry < 1) return 0
     const position = this.#positionOfTimeEntry(entry)
-    const before = this.#positionOfTimeEntry(entry - 1)
-    if (position >= 0 && before >= 0) return Math.min(position, before)
+    const previousPosition = this.#positionOfTimeEntry(entry - 1)
+    if (position >= 0 && previousPosition >= 0) return Math.min(position, previousPosition)
     this.#onRebuilt(this.#segment.path, 'wrong')
     this.rebuild()
     return 0
@@ -263,7 +263,7 @@ export class SegmentIndexes {
 
   /** The largest indexed timestamp below `offset`. Batches after the last such entry may have larger ones. */
   maximumBefore(offset: number): number {
-    return this.#times.maximumBefore(offset - this.#segment.baseOffset)
+    return this.#timeIndex.maximumBefore(offset - this.#segment.baseOffset)
   }
 
   /** The position and last offset of the last indexed batch within both bounds, or null. */
@@ -280,13 +280,13 @@ export class SegmentIndexes {
    * batch follows, so the maximum timestamp gets an entry. Throws DiskError.
    */
   save(endOffset: number, isFinal: boolean): void {
-    if (!this.#isLoaded || this.#savedEnd === endOffset) return
+    if (!this.#isLoaded || this.#savedEndOffset === endOffset) return
     const { baseOffset } = this.#segment
-    if (isFinal) this.#times.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
-    this.#append('index', this.#offsets.encode(this.#savedOffsets), this.#offsets.sizeBytes)
-    this.#append('timeindex', this.#times.encode(this.#savedTimes), this.#times.sizeBytes)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    if (isFinal) this.#timeIndex.maybeAppend(this.#maxTimestampMs, this.#maxTimestampOffset - baseOffset)
+    this.#append('index', this.#offsets.encode(this.#savedOffsetEntries), this.#offsets.sizeBytes)
+    this.#append('timeindex', this.#timeIndex.encode(this.#savedTimeEntries), this.#timeIndex.sizeBytes)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
     if (this.#abortedUntil !== endOffset) return
     const footer = {
       endOffset,
@@ -294,9 +294,9 @@ export class SegmentIndexes {
       maxTimestampOffset: this.#maxTimestampOffset,
       logBytes: this.#segment.sizeBytes
     }
-    const bytes = encodeTransactionIndex({ aborted: this.#aborted, footer })
+    const bytes = encodeTransactionIndex({ aborted: this.#abortedTransactions, footer })
     this.#append('txnindex', bytes, bytes.length)
-    this.#savedEnd = endOffset
+    this.#savedEndOffset = endOffset
   }
 
   /** Loads the index files. Returns the segment's end offset, or −1 if they are missing or invalid. */
@@ -312,21 +312,21 @@ export class SegmentIndexes {
     this.#applyFooter(aborted, footer)
     this.#bytesSinceEntry = 0
     if (footer.endOffset === knownEnd) {
-      this.#savedEnd = knownEnd
+      this.#savedEndOffset = knownEnd
       return knownEnd
     }
     const endOffset = Math.max(knownEnd, this.#indexFrom(position))
     if (footer.endOffset > endOffset) return -1
-    if (footer.endOffset === endOffset) this.#savedEnd = endOffset
+    if (footer.endOffset === endOffset) this.#savedEndOffset = endOffset
     return endOffset
   }
 
   #dropEntriesAfter(entry: number): void {
     const lastOffset = entry < 0 ? -1 : this.#offsets.relativeOffset(entry)
     this.#offsets.truncateToPosition(entry < 0 ? 0 : this.#offsets.position(entry) + 1)
-    this.#times.truncateToOffset(lastOffset + 1)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    this.#timeIndex.truncateToOffset(lastOffset + 1)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
   }
 
   /**
@@ -347,7 +347,7 @@ export class SegmentIndexes {
     return endOffset
   }
 
-  #raiseMaximum(lastOffset: number, maxTimestamp: number): void {
+  #updateMaxTimestamp(lastOffset: number, maxTimestamp: number): void {
     if (maxTimestamp <= this.#maxTimestampMs) return
     this.#maxTimestampMs = maxTimestamp
     this.#maxTimestampOffset = lastOffset
@@ -355,7 +355,7 @@ export class SegmentIndexes {
 
   /** The position of the batch that a time index entry points to, or −1 if no batch matches the entry. */
   #positionOfTimeEntry(timeEntry: number): number {
-    const relativeOffset = this.#times.relativeOffset(timeEntry)
+    const relativeOffset = this.#timeIndex.relativeOffset(timeEntry)
     const lastOffset = this.#segment.baseOffset + relativeOffset
     const entry = this.#offsets.floorByOffset(relativeOffset)
     if (entry >= 0 && !this.#isEntryValid(entry)) return -1
@@ -363,7 +363,7 @@ export class SegmentIndexes {
     const { batch } = scanner
     while (this.#segment.advance(scanner)) {
       if (batch.lastOffset < lastOffset) continue
-      const isMatch = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#times.timestamp(timeEntry)
+      const isMatch = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#timeIndex.timestamp(timeEntry)
       return isMatch ? scanner.position : -1
     }
     return -1
@@ -396,23 +396,23 @@ export class SegmentIndexes {
   #readFooter(): ReturnType<typeof decodeTransactionIndex> {
     const bytes = this.#readFile('txnindex')
     const file = bytes === null ? null : decodeTransactionIndex(bytes)
-    this.#sealedUntil = file?.footer.endOffset ?? -1
+    this.#footerEndOffset = file?.footer.endOffset ?? -1
     return file
   }
 
   /** Loads the offset and time indexes. Returns false if either file is missing. */
   #readEntries(): boolean {
-    const offsets = this.#readFile('index')
-    const times = this.#readFile('timeindex')
-    if (offsets === null || times === null) return false
-    this.#offsets.decode(offsets, this.#segment.sizeBytes)
-    this.#times.decode(times)
-    this.#savedOffsets = this.#offsets.count
-    this.#savedTimes = this.#times.count
+    const offsetIndexBytes = this.#readFile('index')
+    const timeIndexBytes = this.#readFile('timeindex')
+    if (offsetIndexBytes === null || timeIndexBytes === null) return false
+    this.#offsets.decode(offsetIndexBytes, this.#segment.sizeBytes)
+    this.#timeIndex.decode(timeIndexBytes)
+    this.#savedOffsetEntries = this.#offsets.count
+    this.#savedTimeEntries = this.#timeIndex.count
     return true
   }
 
-  #isComplete(): boolean {
+  #hasAllIndexFiles(): boolean {
     return INDEX_KINDS.every(kind => this.#segment.disk.exists(this.#segment.pathOf(kind)))
   }
 
@@ -422,7 +422,7 @@ export class SegmentIndexes {
     return disk.exists(path) ? readWhole(disk, path) : null
   }
 
-  /** Writes `bytes` at the end of a file that then has `sizeBytes`. */
+  /** Writes `bytes` as the end of an index file, and truncates the file to `sizeBytes`. */
   #append(kind: LogFileKind, bytes: Buffer, sizeBytes: number): void {
     this.filesChanged()
     withFile(this.#segment.disk, this.#segment.pathOf(kind), { create: true }, file => {

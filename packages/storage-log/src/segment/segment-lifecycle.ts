@@ -3,7 +3,7 @@ import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile, withF
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import { Segment, type SegmentContext } from './segment.ts'
 
-/** Creates an empty active segment; its name is durable when this returns. Throws DiskError. */
+/** Creates an empty active segment, and fsyncs its directory. Throws DiskError. */
 export function createSegment(context: SegmentContext, baseOffset: number, nowMs: number): Segment {
   const segment = new Segment(context, { baseOffset, sizeBytes: 0, endOffset: baseOffset, createdMs: nowMs })
   segment.isActive = true
@@ -15,14 +15,14 @@ export function createSegment(context: SegmentContext, baseOffset: number, nowMs
 /** Opens an existing segment. `nextBaseOffset`: where the next one begins, −1 for the last. Throws DiskError. */
 export function openSegment(
   context: SegmentContext,
-  at: { baseOffset: number; nextBaseOffset: number; nowMs: number }
+  options: { baseOffset: number; nextBaseOffset: number; nowMs: number }
 ): Segment {
-  const { baseOffset, nextBaseOffset } = at
+  const { baseOffset, nextBaseOffset } = options
   const path = `${context.directory}/${logFileName(baseOffset, 'log')}`
   const sizeBytes = context.disk.sizeOf(path)
   if (sizeBytes === null) throw new DiskError({ code: 'ENOENT', operation: 'stat', path })
   const endOffset = nextBaseOffset >= 0 ? nextBaseOffset : sizeBytes === 0 ? baseOffset : -1
-  return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs: at.nowMs })
+  return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs: options.nowMs })
 }
 
 /** Lists the `.torn` files, in which recovery has saved truncated tails. Throws DiskError. */
@@ -35,7 +35,7 @@ export function listTornFiles({ disk, directory }: SegmentContext): readonly str
  * Deletes a segment's files, including its `.torn` files. The data file is deleted first, because recovery removes
  * orphaned indexes. The caller fsyncs the directory.
  */
-export function deleteSegment(context: SegmentContext, segment: Segment, torn = listTornFiles(context)): void {
+export function deleteSegment(context: SegmentContext, segment: Segment, tornFileNames = listTornFiles(context)): void {
   const { disk, directory } = context
   segment.release()
   for (const kind of SEGMENT_KINDS) {
@@ -43,25 +43,25 @@ export function deleteSegment(context: SegmentContext, segment: Segment, torn = 
     if (disk.exists(path)) disk.unlink(path)
   }
   const prefix = `${logFileName(segment.baseOffset, 'log')}.`
-  for (const name of torn) {
+  for (const name of tornFileNames) {
     const path = `${directory}/${name}`
     if (name.startsWith(prefix) && disk.exists(path)) disk.unlink(path)
   }
 }
 
 /**
- * Creates a log's directory with an empty first segment and the caller's file `own`, so that `Log.open` needs no fsync.
- * Afterwards everything is durable except the directory's own name. Throws DiskError.
+ * Creates a log's directory with an empty first segment and `extraFile`, so that `Log.open` needs no fsync. Afterwards
+ * everything is durable except the entry in the parent directory. Throws DiskError.
  */
 export function* beginLog(
   disk: Disk,
   directory: string,
-  own: { readonly name: string; readonly bytes: Uint8Array }
+  extraFile: { readonly name: string; readonly bytes: Uint8Array }
 ): DiskWork {
   disk.makeDirectory(directory)
   disk.open(`${directory}/${logFileName(0, 'log')}`, { create: true }).close()
-  const path = `${directory}/${own.name}`
-  withFile(disk, path, { create: true }, file => file.write([own.bytes], 0))
+  const path = `${directory}/${extraFile.name}`
+  withFile(disk, path, { create: true }, file => file.write([extraFile.bytes], 0))
   yield () => syncedFile(disk, path)
   yield () => syncedDirectory(disk, directory)
 }

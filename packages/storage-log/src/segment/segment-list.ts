@@ -18,7 +18,7 @@ export interface IndexFiles {
 export class SegmentList implements IndexFiles {
   readonly #segments: Segment[]
   /** Segments that could not be read, with the cause and the monotonic time from which on they are tried again. */
-  readonly #offline = new Map<Segment, { cause: Error; untilMs: number }>()
+  readonly #offlineSegments = new Map<Segment, { cause: Error; untilMs: number }>()
   readonly #clock: Clock
   #inactiveBytes = 0
 
@@ -26,7 +26,7 @@ export class SegmentList implements IndexFiles {
     this.#clock = clock
     assert(segments.length > 0, 'a log has an active segment')
     this.#segments = [...segments]
-    this.#countInactive()
+    this.#updateInactiveBytes()
   }
 
   get active(): Segment {
@@ -73,15 +73,15 @@ export class SegmentList implements IndexFiles {
   /** Returns the segment at `index` for reading. Throws SegmentOffline after a recent read error. */
   use(index: number): Segment {
     const segment = this.#segments[index] as Segment
-    if (this.#offline.size > 0) this.#checkOnline(segment)
+    if (this.#offlineSegments.size > 0) this.#checkOnline(segment)
     return segment
   }
 
   /** Takes the segment at `path` offline for a while and returns it. Returns null if no segment has that path. */
   takeOffline(path: string, cause: Error): Segment | null {
-    const segment = this.#segments.find(each => each.path === path)
+    const segment = this.#segments.find(candidate => candidate.path === path)
     if (segment === undefined) return null
-    this.#offline.set(segment, { cause, untilMs: this.#clock.monotonicMs() + OFFLINE_MS })
+    this.#offlineSegments.set(segment, { cause, untilMs: this.#clock.monotonicMs() + OFFLINE_MS })
     return segment
   }
 
@@ -95,26 +95,26 @@ export class SegmentList implements IndexFiles {
   /** Removes the oldest segment, which must not be the active one. */
   removeFirst(): void {
     assert(this.#segments.length > 1, 'the active segment stays')
-    const removed = this.#segments.shift() as Segment
-    this.#offline.delete(removed)
-    this.#inactiveBytes -= removed.sizeBytes
+    const removedSegment = this.#segments.shift() as Segment
+    this.#offlineSegments.delete(removedSegment)
+    this.#inactiveBytes -= removedSegment.sizeBytes
   }
 
   /** Removes every segment that begins at or after `offset`, which is above the first one's base offset. */
   removeFrom(offset: number): Segment[] {
-    let keep = this.#segments.length
-    while (keep > 0 && (this.#segments[keep - 1] as Segment).baseOffset >= offset) keep--
-    const removed = this.#segments.splice(keep)
-    this.#handleRemoved(removed)
-    return removed
+    let retainedCount = this.#segments.length
+    while (retainedCount > 0 && (this.#segments[retainedCount - 1] as Segment).baseOffset >= offset) retainedCount--
+    const removedSegments = this.#segments.splice(retainedCount)
+    this.#handleRemoved(removedSegments)
+    return removedSegments
   }
 
   /** Replaces adjacent inactive segments with one segment. */
-  replace(replaced: readonly Segment[], segment: Segment): void {
-    const at = this.#segments.indexOf(replaced[0] as Segment)
-    assert(at >= 0 && at + replaced.length < this.#segments.length, 'inactive neighbours are replaced')
-    this.#segments.splice(at, replaced.length, segment)
-    this.#handleRemoved(replaced)
+  replace(replacedSegments: readonly Segment[], segment: Segment): void {
+    const index = this.#segments.indexOf(replacedSegments[0] as Segment)
+    assert(index >= 0 && index + replacedSegments.length < this.#segments.length, 'inactive neighbours are replaced')
+    this.#segments.splice(index, replacedSegments.length, segment)
+    this.#handleRemoved(replacedSegments)
   }
 
   /** Replaces all segments. */
@@ -123,18 +123,18 @@ export class SegmentList implements IndexFiles {
   }
 
   #checkOnline(segment: Segment): void {
-    const offline = this.#offline.get(segment)
-    if (offline === undefined) return
-    if (this.#clock.monotonicMs() < offline.untilMs) throw new SegmentOffline(segment.path, offline.cause)
-    this.#offline.delete(segment)
+    const offlineState = this.#offlineSegments.get(segment)
+    if (offlineState === undefined) return
+    if (this.#clock.monotonicMs() < offlineState.untilMs) throw new SegmentOffline(segment.path, offlineState.cause)
+    this.#offlineSegments.delete(segment)
   }
 
-  #handleRemoved(removed: readonly Segment[]): void {
-    for (const segment of removed) this.#offline.delete(segment)
-    this.#countInactive()
+  #handleRemoved(removedSegments: readonly Segment[]): void {
+    for (const segment of removedSegments) this.#offlineSegments.delete(segment)
+    this.#updateInactiveBytes()
   }
 
-  #countInactive(): void {
+  #updateInactiveBytes(): void {
     let bytes = 0
     for (let i = 0; i < this.#segments.length - 1; i++) bytes += (this.#segments[i] as Segment).sizeBytes
     this.#inactiveBytes = bytes

@@ -42,7 +42,7 @@ export interface BatchEnd {
  * producer sent except for base offset and leader epoch. Only the last segment of a log is written to.
  */
 export class Segment {
-  /** Between two changes of this count, the data file is only appended to. */
+  /** The number of truncations so far. While it is unchanged, the data file has only been appended to. */
   truncationCount = 0
   readonly disk: Disk
   readonly baseOffset: number
@@ -60,7 +60,7 @@ export class Segment {
   readonly #context: SegmentContext
   readonly #file: SegmentFile
   readonly #indexes: SegmentIndexes
-  readonly #sealed = new SealedLookup(this)
+  readonly #sealedLookup = new SealedLookup(this)
   /** The position up to which the file is preallocated with zeros. */
   #reservedBytes = 0
   #firstTimestampMs = -1
@@ -153,11 +153,11 @@ export class Segment {
     const from = Math.max(this.sizeBytes, this.#reservedBytes)
     if (requiredBytes <= from) return
     const until = Math.ceil(requiredBytes / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
-    const steps = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
-    steps[0] = ZEROS.subarray(0, until - from - (steps.length - 1) * RESERVE_STEP_BYTES)
+    const zeroChunks = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
+    zeroChunks[0] = ZEROS.subarray(0, until - from - (zeroChunks.length - 1) * RESERVE_STEP_BYTES)
     // Set this first, so that `dropReserve` also removes a partly written preallocation.
     this.#reservedBytes = until
-    this.#file.write(steps, from)
+    this.#file.write(zeroChunks, from)
   }
 
   /** Truncates the preallocated zeros, so that the file ends with its last batch. Does not fsync. */
@@ -204,13 +204,13 @@ export class Segment {
   }
 
   /**
-   * Where the batch begins that contains `offset`, or the first one after it; −1 at the end. Throws LogCorrupt,
+   * The position of the batch that contains `offset`, or of the next batch; −1 if there is none. Throws LogCorrupt,
    * DiskError.
    */
   positionOf(offset: number): number {
     if (offset <= this.baseOffset) return this.sizeBytes === 0 ? -1 : 0
-    const remembered = this.cursors.find(offset)
-    if (remembered >= 0) return remembered < this.sizeBytes ? remembered : -1
+    const cachedPosition = this.cursors.find(offset)
+    if (cachedPosition >= 0) return cachedPosition < this.sizeBytes ? cachedPosition : -1
     const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
     while (this.advance(scanner)) if (scanner.batch.lastOffset >= offset) return scanner.position
     return -1
@@ -222,10 +222,10 @@ export class Segment {
    */
   skippable(bytes: Buffer, position: number, untilOffset: number): number {
     if (!this.#indexes.isLoaded) return 0
-    const known = this.#indexes.floorWithin(position + bytes.length - HEADER_BYTES, untilOffset - 1)
-    const skipped = known === null ? 0 : known.position - position
-    if (known === null || skipped <= 0) return 0
-    return readLastOffset(bytes, skipped) === known.lastOffset ? skipped : 0
+    const indexEntry = this.#indexes.floorWithin(position + bytes.length - HEADER_BYTES, untilOffset - 1)
+    const skippedBytes = indexEntry === null ? 0 : indexEntry.position - position
+    if (indexEntry === null || skippedBytes <= 0) return 0
+    return readLastOffset(bytes, skippedBytes) === indexEntry.lastOffset ? skippedBytes : 0
   }
 
   /** Returns a scanner from `position` that reads large chunks, for long scans. */
@@ -246,8 +246,8 @@ export class Segment {
     if (limit >= this.sizeBytes && this.endOffset >= 0 && this.endOffset <= untilOffset) {
       return { position: this.sizeBytes, offset: this.endOffset }
     }
-    const known = this.#floorWithin(limit - HEADER_BYTES, untilOffset - 1)
-    return known === UNKNOWN ? null : this.scanToEnd(Math.max(position, known), limit, untilOffset)
+    const indexedPosition = this.#floorWithin(limit - HEADER_BYTES, untilOffset - 1)
+    return indexedPosition === UNKNOWN ? null : this.scanToEnd(Math.max(position, indexedPosition), limit, untilOffset)
   }
 
   /** Like `findEnd`, but scans the batch headers from `position` instead of using the index. */
@@ -256,10 +256,10 @@ export class Segment {
     let end: BatchEnd = { position, offset: -1 }
     while (this.advance(scanner)) {
       const { batch } = scanner
-      const next = scanner.position + batch.sizeBytes
+      const nextPosition = scanner.position + batch.sizeBytes
       if (end.offset < 0) end = { position, offset: batch.baseOffset }
-      if (next > limit || batch.lastOffset >= untilOffset) break
-      end = { position: next, offset: batch.lastOffset + 1 }
+      if (nextPosition > limit || batch.lastOffset >= untilOffset) break
+      end = { position: nextPosition, offset: batch.lastOffset + 1 }
     }
     return end
   }
@@ -267,8 +267,8 @@ export class Segment {
   /** A scan that begins at most one index interval before the batch that contains `offset`. */
   scanBefore(offset: number): BatchScanner {
     if (offset <= this.baseOffset) return this.scanNear(0)
-    const remembered = this.cursors.find(offset)
-    return this.scanNear(remembered >= 0 ? Math.min(remembered, this.sizeBytes) : this.#floorPosition(offset))
+    const cachedPosition = this.cursors.find(offset)
+    return this.scanNear(cachedPosition >= 0 ? Math.min(cachedPosition, this.sizeBytes) : this.#floorPosition(offset))
   }
 
   /** Like `scan`, but starts with small reads, for a batch that is probably close to `position`. */
@@ -277,7 +277,7 @@ export class Segment {
     return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: SCAN_CHUNK_BYTES })
   }
 
-  /** Next batch of a scan of this segment; false at the end. Throws LogCorrupt where the bytes are not a batch. */
+  /** Advances a scanner to the next batch. Returns false at the end. Throws LogCorrupt if the bytes are invalid. */
   advance(scanner: BatchScanner): boolean {
     const step = scanner.next()
     if (step !== 'bad') return step === 'batch'
@@ -288,7 +288,7 @@ export class Segment {
   /** Where to start looking for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
     if (this.#isSealed) {
-      const position = this.#sealed.positionForTimestamp(timestamp)
+      const position = this.#sealedLookup.positionForTimestamp(timestamp)
       if (position !== UNKNOWN) return position
     }
     this.load()
@@ -321,10 +321,10 @@ export class Segment {
   /** The aborted transactions whose markers are in this segment; null when the log must be replayed to find them. */
   get aborted(): readonly AbortedTransaction[] | null {
     if (this.#hasNoAborted) return []
-    const sealed = this.#isSealed ? this.#indexes.readSavedAborted(this.endOffset) : null
-    if (sealed !== null) {
-      this.#hasNoAborted = sealed.length === 0
-      return sealed
+    const savedTransactions = this.#isSealed ? this.#indexes.readSavedAborted(this.endOffset) : null
+    if (savedTransactions !== null) {
+      this.#hasNoAborted = savedTransactions.length === 0
+      return savedTransactions
     }
     this.load()
     return this.#indexes.abortedUntil < this.endOffset ? null : this.#indexes.aborted
@@ -395,7 +395,7 @@ export class Segment {
 
   #floorPosition(offset: number): number {
     if (this.#isSealed) {
-      const position = this.#sealed.floorPosition(offset)
+      const position = this.#sealedLookup.floorPosition(offset)
       if (position !== UNKNOWN) return position
     }
     this.load()
@@ -403,11 +403,13 @@ export class Segment {
   }
 
   #floorWithin(positionMax: number, offsetMax: number): number {
-    if (this.#isSealed) return this.#sealed.floorWithin(positionMax, offsetMax)
-    const known = this.#indexes.floorWithin(positionMax, offsetMax)
-    if (known === null) return 0
-    const scanner = this.scannerAt(known.position, HEADER_BYTES)
-    return scanner.next() === 'batch' && scanner.batch.lastOffset === known.lastOffset ? known.position : UNKNOWN
+    if (this.#isSealed) return this.#sealedLookup.floorWithin(positionMax, offsetMax)
+    const indexEntry = this.#indexes.floorWithin(positionMax, offsetMax)
+    if (indexEntry === null) return 0
+    const scanner = this.scannerAt(indexEntry.position, HEADER_BYTES)
+    return scanner.next() === 'batch' && scanner.batch.lastOffset === indexEntry.lastOffset
+      ? indexEntry.position
+      : UNKNOWN
   }
 
   /** Whether the segment is inactive with unloaded indexes, so that lookups use the index files. */
@@ -432,7 +434,7 @@ export class Segment {
   }
 }
 
-const SLOTS = 8
+const CURSOR_SLOTS = 8
 
 /**
  * Caches where the last eight reads of a segment ended, so that a sequential consumer needs no index lookup. It
@@ -440,20 +442,20 @@ const SLOTS = 8
  */
 class ReadCursors {
   #pairs: Float64Array | null = null
-  #next = 0
+  #nextSlot = 0
 
   remember(offset: number, position: number): void {
-    if (this.#pairs === null) this.#pairs = new Float64Array(SLOTS * 2).fill(-1)
-    this.#pairs[this.#next] = offset
-    this.#pairs[this.#next + 1] = position
-    this.#next = (this.#next + 2) % (SLOTS * 2)
+    if (this.#pairs === null) this.#pairs = new Float64Array(CURSOR_SLOTS * 2).fill(-1)
+    this.#pairs[this.#nextSlot] = offset
+    this.#pairs[this.#nextSlot + 1] = position
+    this.#nextSlot = (this.#nextSlot + 2) % (CURSOR_SLOTS * 2)
   }
 
   /** The position where the batch with this first offset begins, or −1. */
   find(offset: number): number {
     const pairs = this.#pairs
     if (pairs === null) return -1
-    for (let i = 0; i < SLOTS * 2; i += 2) if (pairs[i] === offset) return pairs[i + 1] as number
+    for (let i = 0; i < CURSOR_SLOTS * 2; i += 2) if (pairs[i] === offset) return pairs[i + 1] as number
     return -1
   }
 

@@ -44,21 +44,21 @@ export class StoredBatch {
     )
   }
 
-  /** Decodes the header at `at`, where `bytes` must have at least HEADER_BYTES bytes. */
-  read(bytes: Buffer, at: number): void {
-    this.baseOffset = header.readBaseOffset(bytes, at)
-    this.sizeBytes = header.readSizeInBytes(bytes, at)
-    this.leaderEpoch = header.readLeaderEpoch(bytes, at)
-    this.magic = header.readMagic(bytes, at)
-    this.crc = header.readCrc(bytes, at)
-    this.attributes = header.readAttributes(bytes, at)
-    this.lastOffsetDelta = header.readLastOffsetDelta(bytes, at)
-    this.maxTimestamp = header.readMaxTimestamp(bytes, at)
-    this.producerId = header.readProducerId(bytes, at)
-    this.producerEpoch = header.readProducerEpoch(bytes, at)
-    this.baseSequence = header.readBaseSequence(bytes, at)
-    this.recordCount = header.readRecordCount(bytes, at)
-    // A batch that compaction has emptied keeps its header's time, but no record has it.
+  /** Decodes the header at `position`, where `bytes` must have at least HEADER_BYTES bytes. */
+  read(bytes: Buffer, position: number): void {
+    this.baseOffset = header.readBaseOffset(bytes, position)
+    this.sizeBytes = header.readSizeInBytes(bytes, position)
+    this.leaderEpoch = header.readLeaderEpoch(bytes, position)
+    this.magic = header.readMagic(bytes, position)
+    this.crc = header.readCrc(bytes, position)
+    this.attributes = header.readAttributes(bytes, position)
+    this.lastOffsetDelta = header.readLastOffsetDelta(bytes, position)
+    this.maxTimestamp = header.readMaxTimestamp(bytes, position)
+    this.producerId = header.readProducerId(bytes, position)
+    this.producerEpoch = header.readProducerEpoch(bytes, position)
+    this.baseSequence = header.readBaseSequence(bytes, position)
+    this.recordCount = header.readRecordCount(bytes, position)
+    // Compaction leaves the timestamp in the header of an emptied batch. Ignore it, because no record has it.
     if (this.recordCount === 0) this.maxTimestamp = -1
   }
 }
@@ -71,9 +71,9 @@ export class VarintCursor {
   at = 0
   readonly #bytes: Buffer
 
-  constructor(bytes: Buffer, at = 0) {
+  constructor(bytes: Buffer, position = 0) {
     this.#bytes = bytes
-    this.at = at
+    this.at = position
   }
 
   get isAtEnd(): boolean {
@@ -82,14 +82,14 @@ export class VarintCursor {
 
   /** Uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
   varint(): number {
-    let unsigned = 0
+    let zigzagValue = 0
     let scale = 1
     for (let count = 0; count < 10; count++) {
       const byte = this.#bytes[this.at++] ?? 0
-      unsigned += (byte & 0x7f) * scale
+      zigzagValue += (byte & 0x7f) * scale
       if (byte < 0x80) break
       scale *= 128
     }
-    return unsigned % 2 === 0 ? unsigned / 2 : -(unsigned + 1) / 2
+    return zigzagValue % 2 === 0 ? zigzagValue / 2 : -(zigzagValue + 1) / 2
   }
 }

@@ -21,16 +21,16 @@ import { RecordCheck } from './record-check.ts'
 /** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
 
-/** Checks that a header is valid and its batch fits into `leftBytes`. Returns the problem and its byte, or null. */
-export function frameProblem(batch: StoredBatch, leftBytes: number): { at: number; message: string } | null {
+/** Checks that a header is valid and its batch fits in `remainingBytes`. Returns the problem and its byte, or null. */
+export function frameProblem(batch: StoredBatch, remainingBytes: number): { at: number; message: string } | null {
   if (batch.magic !== MAGIC) {
-    const old = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
-    return { at: 16, message: `magic is ${batch.magic}${old}; only format ${MAGIC} can be read` }
+    const legacyNote = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
+    return { at: 16, message: `magic is ${batch.magic}${legacyNote}; only format ${MAGIC} can be read` }
   }
   if (batch.sizeBytes < HEADER_BYTES)
     return { at: LENGTH_AT, message: `a batch of ${batch.sizeBytes} bytes is not possible` }
-  if (batch.sizeBytes > leftBytes) {
-    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, but only ${leftBytes} remain` }
+  if (batch.sizeBytes > remainingBytes) {
+    return { at: 0, message: `a batch of ${batch.sizeBytes} bytes, but only ${remainingBytes} remain` }
   }
   if (batch.baseOffset < 0 || !Number.isSafeInteger(batch.baseOffset)) {
     return { at: 0, message: `base offset ${batch.baseOffset} is outside 0 … 2^53 − 1` }
@@ -41,7 +41,7 @@ export function frameProblem(batch: StoredBatch, leftBytes: number): { at: numbe
 /** Checks the contents of batches with a valid CRC. A problem found here comes from the writer, not the disk. */
 export class BatchCheck {
   readonly #decompressedBytesMax: number
-  readonly #records = new RecordCheck()
+  readonly #recordCheck = new RecordCheck()
 
   constructor(decompressedBytesMax: number) {
     this.#decompressedBytesMax = decompressedBytesMax
@@ -61,30 +61,31 @@ export class BatchCheck {
       const message = `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
       addFinding('info', 'bad-header', position + ATTRIBUTES_AT, message)
     }
-    const records = this.#decompressed(bytes, batch, position, addFinding)
+    const records = this.#decompressRecords(bytes, batch, position, addFinding)
     if (records === null) return count
     const maxTimestamp = batch.isLogAppendTime ? Number.POSITIVE_INFINITY : batch.maxTimestamp
     const { lastOffsetDelta } = batch
-    this.#records.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
-    const recordProblem = this.#records.problem ?? markerProblem(bytes, batch)
+    this.#recordCheck.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
+    const recordProblem = this.#recordCheck.problem ?? markerProblem(bytes, batch)
     if (recordProblem !== null) {
       addFinding('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
     }
     return count
   }
 
-  #decompressed(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): Buffer | null {
+  #decompressRecords(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): Buffer | null {
     const codec = codecName(batch.attributes & CODEC_BITS)
-    const compressed = bytes.subarray(HEADER_BYTES)
+    const compressedBytes = bytes.subarray(HEADER_BYTES)
     // Compaction may keep the header of a batch without records (KIP-98), with its codec bits still set.
-    if (codec === undefined || compressed.length === 0) return compressed
+    if (codec === undefined || compressedBytes.length === 0) return compressedBytes
     try {
-      return decompress(codec, compressed, this.#decompressedBytesMax)
+      return decompress(codec, compressedBytes, this.#decompressedBytesMax)
     } catch (error) {
-      const what = `batch at offset ${batch.baseOffset}: `
-      if (error instanceof DecompressedTooLarge) addFinding('info', 'unchecked-records', position, what + error.message)
+      const prefix = `batch at offset ${batch.baseOffset}: `
+      if (error instanceof DecompressedTooLarge)
+        addFinding('info', 'unchecked-records', position, prefix + error.message)
       else if (error instanceof CorruptCompressedData)
-        addFinding('damage', 'bad-records', position, what + error.message)
+        addFinding('damage', 'bad-records', position, prefix + error.message)
       else throw error
       return null
     }

@@ -17,7 +17,7 @@ export interface DirectoryContext {
   readonly logStarts: ReadonlyMap<string, number>
   /** First dirty offsets; null if unknown. A log directory without the file was never compacted. */
   readonly cleaned: ReadonlyMap<string, number> | null
-  /** Apache Kafka wrote the directory, so its small files have no checksums. Default: StreamBus did. */
+  /** Whether Apache Kafka wrote the directory, whose checkpoint files then have no checksums. Default: false. */
   readonly isKafka?: boolean
 }
 
@@ -33,8 +33,8 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
   const isKafka = isKafkaDirectory(disk, logDirectory)
   const recoveryPoints = readOffsets(disk, `${logDirectory}/${RECOVERY_POINT_CHECKPOINT}`, report, isKafka)
   const logStarts = readOffsets(disk, `${logDirectory}/${LOG_START_CHECKPOINT}`, report, isKafka)
-  const hasCleaned = disk.exists(`${logDirectory}/${CLEANER_CHECKPOINT}`)
-  const cleaned = readOffsets(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, report, isKafka)
+  const hasCleanerCheckpoint = disk.exists(`${logDirectory}/${CLEANER_CHECKPOINT}`)
+  const firstDirtyOffsets = readOffsets(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, report, isKafka)
   const { files, parts } = readJournal(disk, logDirectory)
   for (const { file, isCorrupt } of files) {
     if (isCorrupt)
@@ -47,7 +47,7 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
     isKafka,
     recoveryPoints: recoveryPoints ?? new Map(),
     logStarts: logStarts ?? new Map(),
-    cleaned: recoveryPoints !== null && !hasCleaned ? new Map() : cleaned
+    cleaned: recoveryPoints !== null && !hasCleanerCheckpoint ? new Map() : firstDirtyOffsets
   }
 }
 
@@ -65,12 +65,12 @@ function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: bo
 }
 
 function checkRows(text: CheckpointText, addFinding: AddFinding): void {
-  const seen = new Set<string>()
+  const seenPartitions = new Set<string>()
   for (const [i, [partition = 0, offset = 0]] of text.rows.entries()) {
     const key = `${text.names[i]}-${partition}`
-    if (seen.has(key)) addFinding('damage', 'bad-checkpoint', -1, `${key} appears twice`)
+    if (seenPartitions.has(key)) addFinding('damage', 'bad-checkpoint', -1, `${key} appears twice`)
     if (partition < 0 || offset < 0) addFinding('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
-    seen.add(key)
+    seenPartitions.add(key)
   }
 }
 
@@ -78,10 +78,12 @@ function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boo
   const addFinding = reporterFor(report, path)
   const bytes = readIfExists(disk, path, addFinding)
   if (bytes === null) return false
-  const isOurs = parseCleanMarker(bytes.toString('utf8')) !== null
+  const isStreamBusMarker = parseCleanMarker(bytes.toString('utf8')) !== null
   // Before 3.7, Kafka's marker is an empty file.
-  const isEmptyOfKafka = isKafka && bytes.length === 0
-  const problem = isEmptyOfKafka ? null : (markerProblem(bytes) ?? (isOurs || isKafka ? null : 'it has no CRC-32C'))
+  const isEmptyKafkaMarker = isKafka && bytes.length === 0
+  const problem = isEmptyKafkaMarker
+    ? null
+    : (markerProblem(bytes) ?? (isStreamBusMarker || isKafka ? null : 'it has no CRC-32C'))
   if (problem !== null) addFinding('damage', 'bad-checkpoint', 0, problem)
   report.file({ path, kind: 'clean-marker', bytes: bytes.length, counts: {} })
   return problem === null
@@ -108,13 +110,13 @@ const KAFKA_FILES = ['bootstrap.checkpoint', `${METADATA_DIRECTORY}-0`]
 const STREAMBUS_FILES = [METADATA_DIRECTORY, `${META_PROPERTIES}.copy`, '.ballast', '.journal-0', '.journal-1']
 
 /**
- * Needs evidence of Kafka and none of StreamBus, so that corruption cannot exempt one of our directories from its
- * checksums. Throws DiskError.
+ * Whether Apache Kafka wrote the directory. This requires evidence of Kafka and none of StreamBus, so that corruption
+ * cannot exempt a StreamBus directory from checksum verification. Throws DiskError.
  */
 function isKafkaDirectory(disk: Disk, directory: string): boolean {
-  const has = (name: string): boolean => disk.exists(`${directory}/${name}`)
-  if (!has(META_PROPERTIES) || STREAMBUS_FILES.some(has)) return false
+  const hasFile = (name: string): boolean => disk.exists(`${directory}/${name}`)
+  if (!hasFile(META_PROPERTIES) || STREAMBUS_FILES.some(hasFile)) return false
   const properties = readWhole(disk, `${directory}/${META_PROPERTIES}`).toString('latin1')
   // Java begins a properties file with a comment.
-  return !/^checksum=/m.test(properties) && (properties.startsWith('#') || KAFKA_FILES.some(has))
+  return !/^checksum=/m.test(properties) && (properties.startsWith('#') || KAFKA_FILES.some(hasFile))
 }

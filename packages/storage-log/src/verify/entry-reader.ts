@@ -26,7 +26,7 @@ export class EntryReader {
   readonly #entryBytes: number
   readonly #endPosition: number
   readonly #addFinding: AddFinding
-  #next = 0
+  #nextPosition = 0
 
   /** Throws DiskError. */
   constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addFinding: AddFinding) {
@@ -41,9 +41,10 @@ export class EntryReader {
   /** Advances to the next entry. Returns false after the last. Throws DiskError. */
   next(): boolean {
     if (this.isAtEnd) return false
-    this.position = this.#next
-    const left = this.#endPosition - this.position
-    const bytes = left <= 0 ? null : this.#window.view(this.position, Math.min(left, this.#entryBytes))
+    this.position = this.#nextPosition
+    const remainingBytes = this.#endPosition - this.position
+    const bytes =
+      remainingBytes <= 0 ? null : this.#window.view(this.position, Math.min(remainingBytes, this.#entryBytes))
     if (bytes === null || (bytes.every(byte => byte === 0) && this.#window.isZeroFrom(this.position)))
       return this.#end()
     if (bytes.length < this.#entryBytes) {
@@ -51,7 +52,7 @@ export class EntryReader {
       return this.#end()
     }
     this.bytes = bytes
-    this.#next = this.position + this.#entryBytes
+    this.#nextPosition = this.position + this.#entryBytes
     this.count++
     return true
   }

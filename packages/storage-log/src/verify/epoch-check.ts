@@ -13,59 +13,69 @@ export class EpochsCheck {
   readonly #logStartOffset: number
   readonly #fileBytes: number
   readonly #epochs: readonly number[]
-  readonly #starts: readonly number[]
+  readonly #startOffsets: readonly number[]
   /** The index of the entry that covers the current batch; −1 before the first entry. */
-  #current = -1
+  #entryIndex = -1
   /** The last epoch reported, so that each epoch has only one finding. */
   #reportedEpoch = -2
   /** A finding that applies only after a clean shutdown. Before that, the file may lack the latest epochs. */
-  #unsaved: string | null = null
+  #unsavedEpochProblem: string | null = null
 
   /** Throws DiskError. */
   constructor({ disk, directory, report }: VerifyTarget, logStartOffset: number, isKafka: boolean) {
     this.#report = report
     this.#path = `${directory}/${EPOCH_CHECKPOINT}`
     this.#addFinding = reporterFor(report, this.#path)
-    const found = readIfExists(disk, this.#path, this.#addFinding)
-    const bytes = found === null || isBlank(found) ? null : found
+    const contents = readIfExists(disk, this.#path, this.#addFinding)
+    const bytes = contents === null || isBlank(contents) ? null : contents
     this.#fileBytes = bytes?.length ?? -1
     const shape = { numbers: 2, isNamed: false, needsChecksum: !isKafka }
     const { rows, problem } = bytes === null ? EMPTY_CHECKPOINT : readCheckpointText(bytes, shape)
     if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
-    this.#starts = rows.map(row => row[1] as number)
+    this.#startOffsets = rows.map(row => row[1] as number)
     // Kafka trims this file when the log start moves, and checkpoints the log start up to a minute later.
-    this.#logStartOffset = Math.max(logStartOffset, isKafka ? (this.#starts[0] ?? 0) : 0)
+    this.#logStartOffset = Math.max(logStartOffset, isKafka ? (this.#startOffsets[0] ?? 0) : 0)
     for (let i = 1; i < rows.length; i++) this.#checkIncreasing(i)
   }
 
   batch(batch: StoredBatch): void {
     if (this.#fileBytes < 0 || batch.leaderEpoch < 0 || batch.lastOffset < this.#logStartOffset) return
     const offset = Math.max(batch.baseOffset, this.#logStartOffset)
-    while (this.#current + 1 < this.#starts.length && (this.#starts[this.#current + 1] as number) <= offset)
-      this.#current++
-    const epoch = this.#epochs[this.#current] ?? -1
+    while (
+      this.#entryIndex + 1 < this.#startOffsets.length &&
+      (this.#startOffsets[this.#entryIndex + 1] as number) <= offset
+    )
+      this.#entryIndex++
+    const epoch = this.#epochs[this.#entryIndex] ?? -1
     if (epoch !== batch.leaderEpoch && this.#reportedEpoch !== batch.leaderEpoch) {
       this.#reportedEpoch = batch.leaderEpoch
-      const what = epoch < 0 ? 'no epoch' : `epoch ${epoch}`
-      const problem = `${what} at offset ${offset}, but the batch has ${batch.leaderEpoch}`
-      const isLater = this.#current === this.#epochs.length - 1 && batch.leaderEpoch > epoch
-      if (isLater) this.#unsaved ??= problem
+      const epochText = epoch < 0 ? 'no epoch' : `epoch ${epoch}`
+      const problem = `${epochText} at offset ${offset}, but the batch has ${batch.leaderEpoch}`
+      const isNewerEpoch = this.#entryIndex === this.#epochs.length - 1 && batch.leaderEpoch > epoch
+      if (isNewerEpoch) this.#unsavedEpochProblem ??= problem
       else this.#reportMismatch(problem)
     }
-    const next = this.#starts[this.#current + 1] ?? Number.POSITIVE_INFINITY
-    if (next <= batch.lastOffset) {
-      this.#reportMismatch(`an epoch begins at offset ${next}, in the middle of the batch at ${batch.baseOffset}`)
+    const nextStartOffset = this.#startOffsets[this.#entryIndex + 1] ?? Number.POSITIVE_INFINITY
+    if (nextStartOffset <= batch.lastOffset) {
+      this.#reportMismatch(
+        `an epoch begins at offset ${nextStartOffset}, in the middle of the batch at ${batch.baseOffset}`
+      )
     }
   }
 
   end(endOffset: number, isClean: boolean): void {
     if (this.#fileBytes < 0) return
-    if (isClean && this.#unsaved !== null) this.#reportMismatch(this.#unsaved)
-    const beyond = this.#starts.find(start => start > endOffset)
-    if (beyond !== undefined) {
+    if (isClean && this.#unsavedEpochProblem !== null) this.#reportMismatch(this.#unsavedEpochProblem)
+    const startBeyondEnd = this.#startOffsets.find(start => start > endOffset)
+    if (startBeyondEnd !== undefined) {
       const severity = isClean ? 'damage' : 'warning'
-      this.#addFinding(severity, 'bad-epochs', -1, `an epoch begins at offset ${beyond}, the log ends at ${endOffset}`)
+      this.#addFinding(
+        severity,
+        'bad-epochs',
+        -1,
+        `an epoch begins at offset ${startBeyondEnd}, the log ends at ${endOffset}`
+      )
     }
     this.#report.file({
       path: this.#path,
@@ -82,9 +92,11 @@ export class EpochsCheck {
   #checkIncreasing(i: number): void {
     const isIncreasing =
       (this.#epochs[i] as number) > (this.#epochs[i - 1] as number) &&
-      (this.#starts[i] as number) > (this.#starts[i - 1] as number)
+      (this.#startOffsets[i] as number) > (this.#startOffsets[i - 1] as number)
     if (!isIncreasing) {
-      this.#reportMismatch(`row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) is not greater than the previous row`)
+      this.#reportMismatch(
+        `row ${i + 1} (${this.#epochs[i]} ${this.#startOffsets[i]}) is not greater than the previous row`
+      )
     }
   }
 }

@@ -23,7 +23,7 @@ export type StoredFileKind =
   | 'timeindex'
   | 'txnindex'
   | 'snapshot'
-  /** Base offsets of the segments that a cleaned one replaces. */
+  /** A file that lists the base offsets of the segments that a compacted segment replaces. */
   | 'manifest'
   | 'epochs'
   | 'log-start'
@@ -44,13 +44,13 @@ export interface StoredFileName {
   readonly tornPosition: number
 }
 
-const NUMBERED = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
+const OFFSET_FILE_PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 const SUFFIX = /\.(corrupt|deleted|swap|cleaned|tmp|part)$/
-const TORN = /\.(\d{1,16})\.torn$/
+const TORN_SUFFIX_PATTERN = /\.(\d{1,16})\.torn$/
 const KAFKA_METADATA_SNAPSHOT = /^\d{20}-\d{10}\.checkpoint$/
 const MANIFEST = /^(\d{20})\.swap$/
 
-const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
+const KIND_BY_FILE_NAME: ReadonlyMap<string, StoredFileKind> = new Map([
   [EPOCH_CHECKPOINT, 'epochs'],
   [LOG_START_FILE, 'log-start'],
   [LOG_START_COPY, 'other'],
@@ -76,7 +76,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [SOLE_REPLICAS_FILE, 'other'],
   // The ids of a broker's log directories: broker/src/replica/log-dirs/mount-check.ts.
   ['.log-dirs', 'other'],
-  // The time that retention trusted last: broker/src/replica/retention-clock.ts.
+  // The last wall-clock time that retention accepted as valid: broker/src/replica/retention-clock.ts.
   ['retention-clock-checkpoint', 'other']
 ])
 
@@ -84,22 +84,22 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
 export function classifyFileName(name: string): StoredFileName | null {
   const suffixes: FileSuffix[] = []
   let tornPosition = 0
-  let rest = name
+  let baseName = name
   for (;;) {
-    const torn = TORN.exec(rest)
-    const suffix = MANIFEST.test(rest) ? null : SUFFIX.exec(rest)
-    if (torn !== null) tornPosition = Number(torn[1])
-    const found = torn ?? suffix
-    if (found === null) break
-    suffixes.push(torn === null ? (found[1] as FileSuffix) : 'torn')
-    rest = rest.slice(0, found.index)
+    const tornMatch = TORN_SUFFIX_PATTERN.exec(baseName)
+    const suffix = MANIFEST.test(baseName) ? null : SUFFIX.exec(baseName)
+    if (tornMatch !== null) tornPosition = Number(tornMatch[1])
+    const match = tornMatch ?? suffix
+    if (match === null) break
+    suffixes.push(tornMatch === null ? (match[1] as FileSuffix) : 'torn')
+    baseName = baseName.slice(0, match.index)
   }
-  const numbered = NUMBERED.exec(rest) ?? MANIFEST.exec(rest)
-  if (numbered !== null) {
-    const baseOffset = Number(numbered[1])
-    const kind = (numbered[2] ?? 'manifest') as StoredFileKind
+  const offsetMatch = OFFSET_FILE_PATTERN.exec(baseName) ?? MANIFEST.exec(baseName)
+  if (offsetMatch !== null) {
+    const baseOffset = Number(offsetMatch[1])
+    const kind = (offsetMatch[2] ?? 'manifest') as StoredFileKind
     return Number.isSafeInteger(baseOffset) ? { kind, baseOffset, suffixes, tornPosition } : null
   }
-  const kind = KAFKA_METADATA_SNAPSHOT.test(rest) ? 'other' : NAMED.get(rest)
+  const kind = KAFKA_METADATA_SNAPSHOT.test(baseName) ? 'other' : KIND_BY_FILE_NAME.get(baseName)
   return kind === undefined ? null : { kind, baseOffset: 0, suffixes, tornPosition }
 }

@@ -29,21 +29,21 @@ export class FileWindow {
   view(position: number, bytes: number): Buffer | null {
     const length = Math.min(bytes, this.fileBytes - position)
     if (length <= 0) return this.#window.subarray(0, 0)
-    const inWindow = position - this.#start
-    if (inWindow < 0 || inWindow + length > this.#bytes) {
+    const positionInWindow = position - this.#start
+    if (positionInWindow < 0 || positionInWindow + length > this.#bytes) {
       if (length > Math.max(WINDOW_BYTES, this.#bytesMax)) return null
       if (length > this.#window.length) this.#window = Buffer.allocUnsafe(length)
       this.#start = position
       this.#bytes = this.#file.read(this.#window, position)
     }
-    const at = position - this.#start
-    return this.#window.subarray(at, Math.min(at + length, this.#bytes))
+    const start = position - this.#start
+    return this.#window.subarray(start, Math.min(start + length, this.#bytes))
   }
 
-  /** Whether all bytes from `position` on are zero: what preallocation and power losses leave. Throws DiskError. */
+  /** Whether all bytes from `position` on are zero, as after preallocation or a power loss. Throws DiskError. */
   isZeroFrom(position: number): boolean {
-    for (let at = position; at < this.fileBytes; at += WINDOW_BYTES) {
-      const bytes = this.view(at, WINDOW_BYTES)
+    for (let start = position; start < this.fileBytes; start += WINDOW_BYTES) {
+      const bytes = this.view(start, WINDOW_BYTES)
       if (bytes === null) return false
       for (const byte of bytes) if (byte !== 0) return false
     }

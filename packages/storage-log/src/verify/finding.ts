@@ -69,7 +69,7 @@ export interface VerifyTarget {
 }
 
 export interface VerifyOptions {
-  /** Gaps between offsets are errors. Compaction leaves them; without it there are none. Default false. */
+  /** Whether offset gaps are errors. Only compaction leaves legitimate gaps. Default false. */
   readonly noGaps?: boolean
   /** Whether a running broker is writing to the files, so that a log's tail may be incomplete. Default false. */
   readonly isLive?: boolean

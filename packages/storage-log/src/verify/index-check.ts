@@ -39,7 +39,7 @@ export class OffsetIndexCheck implements IndexCheck {
   batch(batch: StoredBatch, position: number): void {
     while (!this.reader.isAtEnd && this.#position <= position) {
       if (this.#position < position) this.reader.reportMismatch(`no batch begins at position ${this.#position}`)
-      else this.#open()
+      else this.#markEntryPending()
       this.#advance()
     }
     if (this.#pendingOffset < 0 || batch.lastOffset < this.#pendingOffset) return
@@ -58,7 +58,7 @@ export class OffsetIndexCheck implements IndexCheck {
     while (!this.reader.isAtEnd) this.#advance()
   }
 
-  #open(): void {
+  #markEntryPending(): void {
     if (this.#pendingOffset >= 0) this.#reportUnmatchedOffset()
     this.#pendingOffset = this.#offset
     this.#pendingEntryAt = this.reader.position

@@ -37,24 +37,26 @@ export class RecordCheck {
       return
     }
     let lastDelta = -1
-    for (; this.index < bounds.count && this.problem === null; this.index++) lastDelta = this.#record(bounds, lastDelta)
-    const left = records.length - this.#cursor.at
-    if (this.problem === null && left !== 0) this.#fail(`${left} bytes follow the last of ${bounds.count} records`)
+    for (; this.index < bounds.count && this.problem === null; this.index++)
+      lastDelta = this.#checkRecord(bounds, lastDelta)
+    const remainingBytes = records.length - this.#cursor.at
+    if (this.problem === null && remainingBytes !== 0)
+      this.#fail(`${remainingBytes} bytes follow the last of ${bounds.count} records`)
   }
 
-  #record(bounds: RecordBounds, lastDelta: number): number {
+  #checkRecord(bounds: RecordBounds, lastDelta: number): number {
     const cursor = this.#cursor
-    const length = this.#varint(this.#bytes.length)
+    const length = this.#readVarint(this.#bytes.length)
     const end = cursor.at + length
     if (this.problem !== null) return lastDelta
     if (length < 0 || end > this.#bytes.length) return this.#fail(`its length ${length} exceeds the batch`)
     if (this.#bytes[cursor.at] !== 0) return this.#fail(`its attributes are ${this.#bytes[cursor.at]}, not 0`)
     cursor.at++
-    const timestamp = bounds.baseTimestamp + this.#varint(end, VARLONG_BYTES_MAX)
-    const delta = this.#varint(end)
+    const timestamp = bounds.baseTimestamp + this.#readVarint(end, VARLONG_BYTES_MAX)
+    const delta = this.#readVarint(end)
     this.#skip(end, 'key')
     this.#skip(end, 'value')
-    this.#headers(end)
+    this.#checkHeaders(end)
     if (this.problem !== null) return lastDelta
     if (cursor.at !== end) return this.#fail('its fields do not match its declared length')
     if (delta <= lastDelta || delta > bounds.lastOffsetDelta) {
@@ -66,8 +68,8 @@ export class RecordCheck {
     return delta
   }
 
-  #headers(end: number): void {
-    const count = this.#varint(end)
+  #checkHeaders(end: number): void {
+    const count = this.#readVarint(end)
     if (this.problem === null && (count < 0 || count * 2 > end - this.#cursor.at)) {
       this.#fail(`it cannot hold ${count} headers`)
     }
@@ -78,21 +80,22 @@ export class RecordCheck {
   }
 
   /** Skips a length-prefixed field. A length of −1 means null. */
-  #skip(end: number, what: string, minimum = -1): void {
+  #skip(end: number, fieldName: string, minimum = -1): void {
     if (this.problem !== null) return
-    const length = this.#varint(end)
+    const length = this.#readVarint(end)
     if (this.problem !== null) return
-    if (length < minimum || this.#cursor.at + length > end) this.#fail(`the length ${length} of its ${what} is wrong`)
+    if (length < minimum || this.#cursor.at + length > end)
+      this.#fail(`the length ${length} of its ${fieldName} is wrong`)
     else if (length > 0) this.#cursor.at += length
   }
 
-  #varint(end: number, bytesMax = VARINT_BYTES_MAX): number {
+  #readVarint(end: number, bytesMax = VARINT_BYTES_MAX): number {
     if (this.problem !== null) return 0
     const from = this.#cursor.at
     const value = this.#cursor.varint()
-    const isEnded = ((this.#bytes[this.#cursor.at - 1] ?? 0x80) & 0x80) === 0
+    const isTerminated = ((this.#bytes[this.#cursor.at - 1] ?? 0x80) & 0x80) === 0
     if (this.#cursor.at > end) this.#fail('a number reaches beyond its end')
-    else if (!isEnded || this.#cursor.at - from > bytesMax) this.#fail('a number has too many bytes')
+    else if (!isTerminated || this.#cursor.at - from > bytesMax) this.#fail('a number has too many bytes')
     return value
   }
 

@@ -71,8 +71,8 @@ class SegmentCheck {
   readonly #isTail: boolean
   /** The first offset that is not known to be durable. */
   readonly #unsyncedFrom: number
-  #batches = 0
-  #records = 0
+  #batchCount = 0
+  #recordCount = 0
   #maxTimestamp = -1
   /** The cached position of the next valid batch, or Infinity if there is none. */
   #nextValidAt = -1
@@ -115,7 +115,7 @@ class SegmentCheck {
       const message = `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
       this.#addFinding('damage', 'offset-order', -1, message)
     } else if (endOffset >= 0 && endOffset < baseOffset) {
-      this.#gap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
+      this.#reportGap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
     }
     this.#scan.endOffset = baseOffset
     this.#scan.isAfterCorruption = false
@@ -124,21 +124,21 @@ class SegmentCheck {
   /** Checks the batch at `position`, and returns the next position to check. */
   #step(position: number): number {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
-    const left = this.#fileBytes - position
+    const remainingBytes = this.#fileBytes - position
     if (header.length < HEADER_BYTES) {
-      return this.#reportInvalidBatch(position, position, `${left} bytes are too few for a batch header`)
+      return this.#reportInvalidBatch(position, position, `${remainingBytes} bytes are too few for a batch header`)
     }
     this.#batch.read(header, 0)
-    const problem = frameProblem(this.#batch, left)
+    const problem = frameProblem(this.#batch, remainingBytes)
     if (problem !== null) return this.#reportInvalidBatch(position, position + problem.at, problem.message)
     const rejection = this.#rejectionReason()
     if (rejection !== null && this.#reportIfTornTail(position, rejection)) return this.#fileBytes
     const end = position + this.#batch.sizeBytes
     const bytes = this.#window.view(position, this.#batch.sizeBytes)
     const crc = bytes === null ? this.#crcInParts(position, end) : crc32c(bytes.subarray(CRC_START))
-    if (crc !== this.#batch.crc) return this.#badCrc(position, crc)
+    if (crc !== this.#batch.crc) return this.#reportBadCrc(position, crc)
     this.#checkOrder(position)
-    this.#count(position, bytes)
+    this.#processBatch(position, bytes)
     return end
   }
 
@@ -150,17 +150,17 @@ class SegmentCheck {
     if (!this.#isTail || this.#scan.isAfterCorruption || !isUnsynced) return null
     const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
     if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
-    const isEpochOlder = this.#batches > 0 && leaderEpoch < this.#scan.leaderEpoch
+    const isEpochOlder = this.#batchCount > 0 && leaderEpoch < this.#scan.leaderEpoch
     return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}` : null
   }
 
   #checkOrder(position: number): void {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
     const { endOffset } = this.#scan
-    const isFirst = this.#batches === 0
+    const isFirst = this.#batchCount === 0
     if (baseOffset < endOffset) {
-      const before = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
-      this.#addFinding('damage', 'offset-order', position, `base offset ${baseOffset} is below ${before}`)
+      const lowerBoundText = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
+      this.#addFinding('damage', 'offset-order', position, `base offset ${baseOffset} is below ${lowerBoundText}`)
       this.#job.replay.markInexact()
     } else if (baseOffset > endOffset && this.#overlapsNext(position)) {
       const message = `base offset ${baseOffset}, expected ${endOffset}: the batch overlaps the next one`
@@ -168,7 +168,7 @@ class SegmentCheck {
       this.#job.replay.markInexact()
     } else if (baseOffset > endOffset) {
       const gap = { from: endOffset, to: baseOffset, position }
-      this.#gap(gap, this.#gapSeverity(endOffset))
+      this.#reportGap(gap, this.#gapSeverity(endOffset))
     }
     if (lastOffset - this.#job.baseOffset > RELATIVE_OFFSET_MAX) {
       const message = `offset ${lastOffset} is too far from the file's name for an index`
@@ -181,17 +181,17 @@ class SegmentCheck {
     this.#scan.isAfterCorruption = false
   }
 
-  /** Reads the file directly, because the window must keep the current batch. */
+  /** Whether the batch overlaps the next batch. Bypasses the file window, which must keep the current batch. */
   #overlapsNext(position: number): boolean {
     const { lastOffset, sizeBytes } = this.#batch
     const header = Buffer.allocUnsafe(HEADER_BYTES)
     if (this.#file.read(header, position + sizeBytes) < HEADER_BYTES) return false
-    const next = new StoredBatch()
-    next.read(header, 0)
-    return next.isPlausible && lastOffset >= next.baseOffset
+    const nextBatch = new StoredBatch()
+    nextBatch.read(header, 0)
+    return nextBatch.isPlausible && lastOffset >= nextBatch.baseOffset
   }
 
-  #gap(gap: { from: number; to: number; position: number }, severity: Severity): void {
+  #reportGap(gap: { from: number; to: number; position: number }, severity: Severity): void {
     const { from, to, position } = gap
     if (!this.#scan.isAfterCorruption) {
       this.#addFinding(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
@@ -218,7 +218,7 @@ class SegmentCheck {
     return from < this.#job.cleanedBelow ? 'info' : 'warning'
   }
 
-  #count(position: number, bytes: Buffer | null): void {
+  #processBatch(position: number, bytes: Buffer | null): void {
     const { replay, epochs, snapshots } = this.#job
     const batch = this.#batch
     snapshots?.reach(batch.baseOffset, replay)
@@ -229,7 +229,7 @@ class SegmentCheck {
       const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not checked`
       this.#addFinding('info', 'unchecked-records', position, message)
     } else this.#checkRecords(position, bytes)
-    this.#batches++
+    this.#batchCount++
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
     this.#scan.endOffset = batch.lastOffset + 1
     this.#scan.leaderEpoch = batch.leaderEpoch
@@ -238,11 +238,11 @@ class SegmentCheck {
   #checkRecords(position: number, bytes: Buffer): void {
     const { replay, options } = this.#job
     const batch = this.#batch
-    const records = this.#batchCheck.run(bytes, batch, position, (severity, code, at, text) => {
-      if (severity === 'damage') this.#reportUnreadable(code, at, text, position + batch.sizeBytes)
-      else this.#addFinding(severity, code, at, text)
+    const records = this.#batchCheck.run(bytes, batch, position, (severity, code, errorPosition, text) => {
+      if (severity === 'damage') this.#reportUnreadable(code, errorPosition, text, position + batch.sizeBytes)
+      else this.#addFinding(severity, code, errorPosition, text)
     })
-    this.#records += records
+    this.#recordCount += records
     const isCompacted = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
     if (isCompacted && options.noGaps === true) {
       const message = `batch at offset ${batch.baseOffset}: ${records} records in ${batch.lastOffsetDelta + 1} offsets`
@@ -254,26 +254,27 @@ class SegmentCheck {
   }
 
   /** Reports that the bytes at `position` are not a batch. Returns the position of the next valid batch. */
-  #reportInvalidBatch(position: number, at: number, message: string): number {
+  #reportInvalidBatch(position: number, errorPosition: number, message: string): number {
     if (this.#isZeroTail(position)) return this.#fileBytes
     if (this.#reportIfTornTail(position, message)) return this.#fileBytes
-    const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
-    const end = next < 0 ? this.#fileBytes : next
-    const rest = next < 0 ? 'no whole batch follows' : `the next whole batch begins at byte ${next}`
-    this.#reportUnreadable('bad-batch', at, `${message}; ${rest}`, end)
+    const nextPosition = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
+    const end = nextPosition < 0 ? this.#fileBytes : nextPosition
+    const continuationText =
+      nextPosition < 0 ? 'no whole batch follows' : `the next whole batch begins at byte ${nextPosition}`
+    this.#reportUnreadable('bad-batch', errorPosition, `${message}; ${continuationText}`, end)
     this.#skipCorruption(end)
     return end
   }
 
-  #badCrc(position: number, crc: number): number {
+  #reportBadCrc(position: number, crc: number): number {
     const message = `CRC is ${this.#batch.crc}, but the computed CRC is ${crc}`
     const isUnsynced = this.#batch.lastOffset >= this.#unsyncedFrom
     if (isUnsynced && this.#reportIfTornTail(position, message)) return this.#fileBytes
     let end = position + this.#batch.sizeBytes
     // The length field may be the corrupt part, so trust it only if another batch follows at `end`.
     if (end < this.#fileBytes && !this.#isBatchAt(end)) {
-      const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
-      end = next < 0 ? this.#fileBytes : next
+      const nextPosition = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
+      end = nextPosition < 0 ? this.#fileBytes : nextPosition
     }
     this.#reportUnreadable('bad-crc', position, `batch at offset ${this.#batch.baseOffset}: ${message}`, end)
     this.#skipCorruption(end)
@@ -283,28 +284,28 @@ class SegmentCheck {
   /** Reports corruption up to byte `end` that blocks consumers, with the next readable offset. */
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
   #reportUnreadable(code: FindingCode, position: number, message: string, end: number): void {
-    const nextOffset = this.#readableFrom(end)
+    const nextOffset = this.#nextReadableOffset(end)
     this.#job.report.finding({ severity: 'damage', code, path: this.#file.path, position, message, nextOffset })
   }
 
-  #readableFrom(position: number): number | null {
+  #nextReadableOffset(position: number): number | null {
     if (position > this.#nextValidAt) {
-      const found = findValidBatch(this.#file, { from: position, until: this.#fileBytes }, 0)
-      this.#nextValidAt = found < 0 ? Number.POSITIVE_INFINITY : found
+      const validPosition = findValidBatch(this.#file, { from: position, until: this.#fileBytes }, 0)
+      this.#nextValidAt = validPosition < 0 ? Number.POSITIVE_INFINITY : validPosition
     }
     const { nextBaseOffset } = this.#job
     if (this.#nextValidAt === Number.POSITIVE_INFINITY) return nextBaseOffset < 0 ? null : nextBaseOffset
-    const next = new StoredBatch()
-    next.read(this.#window.view(this.#nextValidAt, HEADER_BYTES) as Buffer, 0)
-    return next.baseOffset
+    const nextBatch = new StoredBatch()
+    nextBatch.read(this.#window.view(this.#nextValidAt, HEADER_BYTES) as Buffer, 0)
+    return nextBatch.baseOffset
   }
 
   #isBatchAt(position: number): boolean {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
-    const next = new StoredBatch()
+    const nextBatch = new StoredBatch()
     if (header.length < HEADER_BYTES) return false
-    next.read(header, 0)
-    return frameProblem(next, this.#fileBytes - position) === null
+    nextBatch.read(header, 0)
+    return frameProblem(nextBatch, this.#fileBytes - position) === null
   }
 
   #skipCorruption(end: number): void {
@@ -312,24 +313,24 @@ class SegmentCheck {
     this.#job.replay.markInexact()
     const header = this.#window.view(end, HEADER_BYTES) as Buffer
     if (header.length < HEADER_BYTES) return this.#indexes.skipTo(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
-    const next = new StoredBatch()
-    next.read(header, 0)
-    this.#indexes.skipTo(end, next.baseOffset)
+    const nextBatch = new StoredBatch()
+    nextBatch.read(header, 0)
+    this.#indexes.skipTo(end, nextBatch.baseOffset)
   }
 
   #isZeroTail(position: number): boolean {
     if (!this.#window.isZeroFrom(position)) return false
     const { nextBaseOffset, isClean } = this.#job
     const { endOffset } = this.#scan
-    const zeros = `${this.#fileBytes - position} zero bytes at the end`
-    const isWhole =
+    const zerosText = `${this.#fileBytes - position} zero bytes at the end`
+    const isComplete =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
-    if (isWhole && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
+    if (isComplete && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
       // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
       const severity = this.#isTail ? 'info' : 'warning'
-      this.#addFinding(severity, 'zero-tail', position, `${zeros}; no records are missing`)
+      this.#addFinding(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
     } else {
-      this.#reportUnreadable('zero-tail', position, `${zeros}, where records should be`, this.#fileBytes)
+      this.#reportUnreadable('zero-tail', position, `${zerosText}, where records should be`, this.#fileBytes)
       this.#scan.isAfterCorruption = true
     }
     this.#isEnded = true
@@ -346,12 +347,12 @@ class SegmentCheck {
     const bytes = `${this.#fileBytes - position} bytes from offset ${endOffset} on (${message})`
     const isLive = this.#job.options.isLive === true
     if (kind === 'lost-sectors') {
-      const why = 'whole batches follow bytes that never reached the disk'
+      const reason = 'whole batches follow bytes that never reached the disk'
       this.#addFinding(
         'warning',
         'lost-sectors',
         position,
-        `${bytes}: ${why}; the next start truncates them and keeps a copy`
+        `${bytes}: ${reason}; the next start truncates them and keeps a copy`
       )
     } else if (isLive) this.#addFinding('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
     else
@@ -367,8 +368,8 @@ class SegmentCheck {
 
   #crcInParts(position: number, end: number): number {
     let crc = 0
-    for (let at = position + CRC_START; at < end; at += CRC_CHUNK_BYTES) {
-      crc = crc32c(this.#window.view(at, Math.min(CRC_CHUNK_BYTES, end - at)) as Buffer, crc)
+    for (let chunkStart = position + CRC_START; chunkStart < end; chunkStart += CRC_CHUNK_BYTES) {
+      crc = crc32c(this.#window.view(chunkStart, Math.min(CRC_CHUNK_BYTES, end - chunkStart)) as Buffer, crc)
     }
     return crc
   }
@@ -377,12 +378,12 @@ class SegmentCheck {
     const { replay, report } = this.#job
     const { endOffset } = this.#scan
     const isExact = replay.isExact && !replay.hasHoles
-    this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batches > 0 })
+    this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batchCount > 0 })
     this.#scan.sealed = this.#readFooter()
-    this.#scan.batches += this.#batches
-    this.#scan.records += this.#records
+    this.#scan.batches += this.#batchCount
+    this.#scan.records += this.#recordCount
     this.#scan.bytes += this.#fileBytes
-    const counts = { batches: this.#batches, records: this.#records }
+    const counts = { batches: this.#batchCount, records: this.#recordCount }
     report.file({ path: this.#file.path, kind: 'log', bytes: this.#fileBytes, counts })
   }
 

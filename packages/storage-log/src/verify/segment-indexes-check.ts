@@ -33,25 +33,25 @@ export interface IndexesJob extends VerifyTarget {
 export class SegmentIndexesCheck {
   readonly #job: IndexesJob
   readonly #isFlushed: boolean
-  readonly #offsets: IndexCheck | null
-  readonly #times: IndexCheck | null
-  readonly #transactions: TransactionIndexCheck | null
+  readonly #offsetIndexCheck: IndexCheck | null
+  readonly #timeIndexCheck: IndexCheck | null
+  readonly #txnIndexCheck: TransactionIndexCheck | null
 
   /** Throws DiskError. */
   constructor(job: IndexesJob) {
     const { baseOffset, nextBaseOffset, recoveryPoint, isClean } = job
     this.#job = job
     this.#isFlushed = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
-    this.#offsets = this.#open('index', (path, addFinding) => {
+    this.#offsetIndexCheck = this.#open('index', (path, addFinding) => {
       const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addFinding)
       return new OffsetIndexCheck(reader, baseOffset)
     })
-    this.#times = this.#open('timeindex', (path, addFinding) => {
+    this.#timeIndexCheck = this.#open('timeindex', (path, addFinding) => {
       const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addFinding)
       return new TimeIndexCheck(reader, baseOffset)
     })
     const { knownFrom } = job.replay
-    this.#transactions = this.#open(
+    this.#txnIndexCheck = this.#open(
       'txnindex',
       (path, addFinding) =>
         new TransactionIndexCheck({ disk: job.disk, path, addFinding, knownFrom, isFlushed: this.#isFlushed })
@@ -59,45 +59,45 @@ export class SegmentIndexesCheck {
   }
 
   batch(batch: StoredBatch, position: number): void {
-    this.#offsets?.batch(batch, position)
-    this.#times?.batch(batch, position)
+    this.#offsetIndexCheck?.batch(batch, position)
+    this.#timeIndexCheck?.batch(batch, position)
   }
 
-  aborted(found: AbortedTransaction, isExact: boolean): void {
-    this.#transactions?.aborted(found, isExact)
-    if (this.#transactions === null && isExact && this.#isFlushed) {
-      const message = `missing; a transaction was aborted at offset ${found.lastOffset}, which Apache Kafka would miss`
+  aborted(transaction: AbortedTransaction, isExact: boolean): void {
+    this.#txnIndexCheck?.aborted(transaction, isExact)
+    if (this.#txnIndexCheck === null && isExact && this.#isFlushed) {
+      const message = `missing; a transaction was aborted at offset ${transaction.lastOffset}, which Apache Kafka would miss`
       reporterFor(this.#job.report, this.#path('txnindex'))('warning', 'missing-index', -1, message)
     }
   }
 
   skipTo(position: number, offset: number): void {
-    this.#offsets?.skipTo(position, offset)
-    this.#times?.skipTo(position, offset)
+    this.#offsetIndexCheck?.skipTo(position, offset)
+    this.#timeIndexCheck?.skipTo(position, offset)
   }
 
   end(segment: { endOffset: number; maxTimestampMs: number; isExact: boolean; hasBatches: boolean }): void {
     const { nextBaseOffset } = this.#job
-    this.#offsets?.end()
-    this.#times?.end()
-    this.#transactions?.end({ ...segment, nextBaseOffset })
-    if (this.#offsets !== null)
-      this.#report('index', this.#offsets.reader.fileBytes, { entries: this.#offsets.reader.count })
+    this.#offsetIndexCheck?.end()
+    this.#timeIndexCheck?.end()
+    this.#txnIndexCheck?.end({ ...segment, nextBaseOffset })
+    if (this.#offsetIndexCheck !== null)
+      this.#report('index', this.#offsetIndexCheck.reader.fileBytes, { entries: this.#offsetIndexCheck.reader.count })
     else if (segment.hasBatches) this.#reportMissing('index')
-    if (this.#times !== null)
-      this.#report('timeindex', this.#times.reader.fileBytes, { entries: this.#times.reader.count })
+    if (this.#timeIndexCheck !== null)
+      this.#report('timeindex', this.#timeIndexCheck.reader.fileBytes, { entries: this.#timeIndexCheck.reader.count })
     else if (segment.hasBatches) this.#reportMissing('timeindex')
-    if (this.#transactions !== null) {
-      this.#report('txnindex', this.#transactions.reader.fileBytes, {
-        abortedTransactions: this.#transactions.reader.count
+    if (this.#txnIndexCheck !== null) {
+      this.#report('txnindex', this.#txnIndexCheck.reader.fileBytes, {
+        abortedTransactions: this.#txnIndexCheck.reader.count
       })
     }
   }
 
   close(): void {
-    this.#offsets?.reader.close()
-    this.#times?.reader.close()
-    this.#transactions?.reader.close()
+    this.#offsetIndexCheck?.reader.close()
+    this.#timeIndexCheck?.reader.close()
+    this.#txnIndexCheck?.reader.close()
   }
 
   #report(kind: LogFileKind, bytes: number, counts: CheckedFile['counts']): void {

@@ -1,4 +1,4 @@
-// Reads small files such as checkpoints for `verify-log`, up to the first corruption.
+// Reads whole checkpoint and snapshot files for `verify-log`, and finds the first problem in a checkpoint.
 import { type Disk, DiskError, readWhole, withFile } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checkpoints.ts'
 import type { AddFinding } from './finding.ts'
@@ -35,7 +35,7 @@ export interface CheckpointShape {
  * Parses Kafka's checkpoint format (version 0, row count, rows) and the checksum line. Returns all readable rows, even
  * if the file has a problem.
  */
-export function readCheckpointText(bytes: Buffer, row: CheckpointShape): CheckpointText {
+export function readCheckpointText(bytes: Buffer, shape: CheckpointShape): CheckpointText {
   const checksum = splitChecksumLine(bytes)
   const lines = checksum.text.split('\n')
   const rows: number[][] = []
@@ -45,23 +45,23 @@ export function readCheckpointText(bytes: Buffer, row: CheckpointShape): Checkpo
     problem ??= { at, message }
   }
   if (lines[0] !== '0') fail(0, `the first line must be the version, 0`)
-  let at = (lines[0] ?? '').length + 1 + (lines[1] ?? '').length + 1
-  const isEnded = lines.at(-1) === ''
-  for (const line of lines.slice(2, isEnded ? -1 : undefined)) {
+  let position = (lines[0] ?? '').length + 1 + (lines[1] ?? '').length + 1
+  const endsWithNewline = lines.at(-1) === ''
+  for (const line of lines.slice(2, endsWithNewline ? -1 : undefined)) {
     const fields = line.split(' ')
-    const values = fields.slice(row.isNamed ? 1 : 0)
-    const isRow = values.length === row.numbers && values.every(value => /^-?\d{1,16}$/.test(value))
+    const values = fields.slice(shape.isNamed ? 1 : 0)
+    const isRow = values.length === shape.numbers && values.every(value => /^-?\d{1,16}$/.test(value))
     if (isRow) {
       rows.push(values.map(Number))
-      names.push(row.isNamed ? (fields[0] as string) : '')
-    } else fail(at, `'${line.slice(0, 80)}' is not ${row.isNamed ? 'a name and ' : ''}${row.numbers} numbers`)
-    at += line.length + 1
+      names.push(shape.isNamed ? (fields[0] as string) : '')
+    } else fail(position, `'${line.slice(0, 80)}' is not ${shape.isNamed ? 'a name and ' : ''}${shape.numbers} numbers`)
+    position += line.length + 1
   }
-  if (!isEnded) fail(checksum.text.length, 'the last line has no line break')
+  if (!endsWithNewline) fail(checksum.text.length, 'the last line has no line break')
   const count = /^\d{1,9}$/.test(lines[1] ?? '') ? Number(lines[1]) : -1
   if (count !== rows.length)
     fail(2, `the second line declares ${count < 0 ? 'no number' : `${count} rows`}, there are ${rows.length}`)
-  if (checksum.problem !== null && (checksum.hasLine || row.needsChecksum)) fail(at, checksum.problem)
+  if (checksum.problem !== null && (checksum.hasLine || shape.needsChecksum)) fail(position, checksum.problem)
   return { rows, names, problem }
 }
 

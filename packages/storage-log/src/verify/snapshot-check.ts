@@ -21,16 +21,16 @@ export function snapshotProblem(bytes: Buffer): { at: number; message: string } 
   const version = bytes.readInt16BE(0)
   if (version !== VERSION) return { at: 0, message: `version is ${version}, only ${VERSION} can be read` }
   const count = bytes.readInt32BE(CRC_START)
-  const expected = SNAPSHOT_HEADER_BYTES + count * ENTRY_BYTES
-  if (bytes.length !== expected) {
+  const expectedBytes = SNAPSHOT_HEADER_BYTES + count * ENTRY_BYTES
+  if (bytes.length !== expectedBytes) {
     return {
-      at: Math.min(expected, bytes.length),
-      message: `${count} entries take ${expected} bytes, there are ${bytes.length}`
+      at: Math.min(expectedBytes, bytes.length),
+      message: `${count} entries take ${expectedBytes} bytes, there are ${bytes.length}`
     }
   }
   const crc = crc32c(bytes.subarray(CRC_START))
-  const stored = bytes.readUInt32BE(2)
-  return crc === stored ? null : { at: 2, message: `CRC is ${stored}, but the computed CRC is ${crc}` }
+  const storedCrc = bytes.readUInt32BE(2)
+  return crc === storedCrc ? null : { at: 2, message: `CRC is ${storedCrc}, but the computed CRC is ${crc}` }
 }
 
 /** Checks that each producer snapshot of a partition is valid and matches a replay of the batches before it. */
@@ -38,7 +38,7 @@ export class SnapshotsCheck {
   readonly #target: VerifyTarget
   /** The offsets of the snapshots, ascending. */
   readonly #offsets: readonly number[]
-  #next = 0
+  #nextIndex = 0
 
   constructor(target: VerifyTarget, offsets: readonly number[]) {
     this.#target = target
@@ -47,43 +47,43 @@ export class SnapshotsCheck {
 
   /** Checks the snapshots up to `offset`. All batches below it must have been replayed. */
   reach(offset: number, replay: ProducerReplay | null): void {
-    for (; this.#next < this.#offsets.length; this.#next++) {
-      const at = this.#offsets[this.#next] as number
-      if (at > offset) return
-      this.#check(at, replay)
+    for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
+      const snapshotOffset = this.#offsets[this.#nextIndex] as number
+      if (snapshotOffset > offset) return
+      this.#check(snapshotOffset, replay)
     }
   }
 
   /** Reports the snapshots beyond the log end offset, which describe records that no longer exist. */
   end(endOffset: number, isClean: boolean): void {
-    for (; this.#next < this.#offsets.length; this.#next++) {
-      const at = this.#offsets[this.#next] as number
+    for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
+      const snapshotOffset = this.#offsets[this.#nextIndex] as number
       const severity = isClean ? 'damage' : 'warning'
-      const addFinding = this.#check(at, null)
-      addFinding(severity, 'bad-snapshot', -1, `it was taken at offset ${at}, the log ends at ${endOffset}`)
+      const addFinding = this.#check(snapshotOffset, null)
+      addFinding(severity, 'bad-snapshot', -1, `it was taken at offset ${snapshotOffset}, the log ends at ${endOffset}`)
     }
   }
 
-  #check(at: number, replay: ProducerReplay | null): AddFinding {
-    const path = `${this.#target.directory}/${logFileName(at, 'snapshot')}`
+  #check(snapshotOffset: number, replay: ProducerReplay | null): AddFinding {
+    const path = `${this.#target.directory}/${logFileName(snapshotOffset, 'snapshot')}`
     const addFinding = reporterFor(this.#target.report, path)
     const bytes = this.#read(path, addFinding)
     if (bytes === null) return addFinding
     const problem = snapshotProblem(bytes)
     if (problem !== null) addFinding('damage', 'bad-snapshot', problem.at, problem.message)
-    else if (replay !== null) this.#compare(bytes, at, replay, addFinding)
+    else if (replay !== null) this.#compare(bytes, snapshotOffset, replay, addFinding)
     const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
     this.#target.report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
     return addFinding
   }
 
   // oxlint-disable-next-line max-params -- one call, in the method above
-  #compare(bytes: Buffer, at: number, replay: ProducerReplay, addFinding: AddFinding): void {
+  #compare(bytes: Buffer, snapshotOffset: number, replay: ProducerReplay, addFinding: AddFinding): void {
     const state = new ProducerState()
     decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
     if (replay.isExact) return replay.compare(state, addFinding)
     addFinding('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
-    replay.adopt(state, at)
+    replay.adopt(state, snapshotOffset)
   }
 
   #read(path: string, addFinding: AddFinding): Buffer | null {
@@ -118,7 +118,7 @@ export class ProducerReplay {
     this.isExact = options.baseOffset === 0
   }
 
-  /** `bytes` is the whole batch. Returns the transaction that its marker aborts. */
+  /** Replays a batch, whose bytes are `bytes`. Returns the aborted transaction if the batch is an abort marker. */
   apply(batch: StoredBatch, bytes: Buffer): AbortedTransaction | null {
     if (batch.producerId < 0) return null
     if (!batch.isControl) {
@@ -153,10 +153,10 @@ export class ProducerReplay {
         addFinding('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
       }
     }
-    const missing = this.#state.size - snapshot.size + problems
+    const missingCount = this.#state.size - snapshot.size + problems
     // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
-    if (problems === 0 && missing > 0)
-      addFinding('info', 'bad-snapshot', -1, `${missing} idle producers are no longer in it`)
+    if (problems === 0 && missingCount > 0)
+      addFinding('info', 'bad-snapshot', -1, `${missingCount} idle producers are no longer in it`)
   }
 
   #discardState(): void {
@@ -165,18 +165,20 @@ export class ProducerReplay {
   }
 }
 
-function difference(snapshot: ProducerEntry, replayed: ProducerEntry): string | null {
+function difference(snapshot: ProducerEntry, replayedEntry: ProducerEntry): string | null {
   const pairs: readonly (readonly [string, number, number])[] = [
-    ['epoch', snapshot.epoch, replayed.epoch],
-    ['last sequence', snapshot.lastSequence, replayed.lastSequence],
-    ['last offset', lastOffset(snapshot), lastOffset(replayed)],
-    ['last timestamp', snapshot.lastTimestampMs, replayed.lastTimestampMs],
-    ['coordinator epoch', snapshot.coordinatorEpoch, replayed.coordinatorEpoch],
-    ['first offset of the open transaction', snapshot.txnFirstOffset, replayed.txnFirstOffset]
+    ['epoch', snapshot.epoch, replayedEntry.epoch],
+    ['last sequence', snapshot.lastSequence, replayedEntry.lastSequence],
+    ['last offset', lastOffset(snapshot), lastOffset(replayedEntry)],
+    ['last timestamp', snapshot.lastTimestampMs, replayedEntry.lastTimestampMs],
+    ['coordinator epoch', snapshot.coordinatorEpoch, replayedEntry.coordinatorEpoch],
+    ['first offset of the open transaction', snapshot.txnFirstOffset, replayedEntry.txnFirstOffset]
   ]
-  const wrong = pairs.filter(([, saved, seen]) => saved !== seen)
-  if (wrong.length === 0) return null
-  return wrong.map(([name, saved, seen]) => `${name} ${saved}, but the batches have ${seen}`).join('; ')
+  const mismatches = pairs.filter(([, snapshotValue, replayedValue]) => snapshotValue !== replayedValue)
+  if (mismatches.length === 0) return null
+  return mismatches
+    .map(([name, snapshotValue, replayedValue]) => `${name} ${snapshotValue}, but the batches have ${replayedValue}`)
+    .join('; ')
 }
 
 function lastOffset(entry: ProducerEntry): number {

@@ -26,9 +26,9 @@ export function readTransactionSeal(disk: Disk, path: string): TransactionSeal |
     file.read(footer, fileBytes - TRANSACTION_SEAL_BYTES)
     const chunk = Buffer.allocUnsafe(Math.min(CRC_CHUNK_BYTES, fileBytes))
     let crc = 0
-    for (let at = 0; at < fileBytes - 4; at += chunk.length) {
-      const part = chunk.subarray(0, Math.min(chunk.length, fileBytes - 4 - at))
-      crc = crc32c(part.subarray(0, file.read(part, at)), crc)
+    for (let position = 0; position < fileBytes - 4; position += chunk.length) {
+      const part = chunk.subarray(0, Math.min(chunk.length, fileBytes - 4 - position))
+      crc = crc32c(part.subarray(0, file.read(part, position)), crc)
     }
     return {
       endOffset: readInt64Rounded(footer, 0),
@@ -75,14 +75,14 @@ export class TransactionIndexCheck {
   /**
    * Checks the index for an aborted transaction that the replay found. `isExact` means that the replay missed no batch.
    */
-  aborted(found: AbortedTransaction, isExact: boolean): void {
-    while (!this.reader.isAtEnd && this.#markerOffset < found.lastOffset) this.#skipUnmatchedEntry(isExact)
-    if (this.reader.isAtEnd || this.#markerOffset > found.lastOffset) {
-      const isSealed = this.#footer === null || found.lastOffset < this.#footer.endOffset
-      if (isExact && isSealed) this.#missing(found)
+  aborted(transaction: AbortedTransaction, isExact: boolean): void {
+    while (!this.reader.isAtEnd && this.#markerOffset < transaction.lastOffset) this.#skipUnmatchedEntry(isExact)
+    if (this.reader.isAtEnd || this.#markerOffset > transaction.lastOffset) {
+      const isCoveredByFooter = this.#footer === null || transaction.lastOffset < this.#footer.endOffset
+      if (isExact && isCoveredByFooter) this.#reportMissingEntry(transaction)
       return
     }
-    if (isExact) this.#compare(found)
+    if (isExact) this.#compare(transaction)
     this.#advance()
   }
 
@@ -101,35 +101,36 @@ export class TransactionIndexCheck {
     segment: { endOffset: number; maxTimestampMs: number; nextBaseOffset: number }
   ): void {
     const { isFlushed, addFinding } = this.#options
-    const at = this.reader.fileBytes - TRANSACTION_SEAL_BYTES
+    const position = this.reader.fileBytes - TRANSACTION_SEAL_BYTES
     const endMax = Math.max(segment.endOffset, segment.nextBaseOffset)
     if (footer.endOffset > endMax) {
       const code = isFlushed ? 'lost-records' : 'bad-index'
       const message = `it was written when the log ended at offset ${footer.endOffset}; the batches end at ${endMax}`
-      addFinding('damage', code, at, message)
+      addFinding('damage', code, position, message)
     } else if (footer.endOffset >= segment.endOffset && footer.maxTimestampMs !== segment.maxTimestampMs) {
       const message = `maximum timestamp ${footer.maxTimestampMs}, but the batches have ${segment.maxTimestampMs}`
-      addFinding('damage', 'bad-index', at + 8, message)
+      addFinding('damage', 'bad-index', position + 8, message)
     }
   }
 
-  #compare(found: AbortedTransaction): void {
+  #compare(transaction: AbortedTransaction): void {
     const { bytes } = this.reader
     const producerId = readInt64Rounded(bytes, 2)
     const firstOffset = readInt64Rounded(bytes, 10)
     const lastStableOffset = readInt64Rounded(bytes, 26)
     // A transaction that was open before the replay began may have begun, or keep the last stable offset, below it.
     const { knownFrom } = this.#options
-    const isFirstRight = firstOffset === found.firstOffset || (knownFrom > 0 && firstOffset < knownFrom)
-    const isStableRight = lastStableOffset === found.lastStableOffset || (knownFrom > 0 && lastStableOffset < knownFrom)
-    if (producerId === found.producerId && isFirstRight && isStableRight) return
-    const entry = `producer ${producerId}, offsets ${firstOffset} … ${found.lastOffset}, last stable ${lastStableOffset}`
-    const batches = `producer ${found.producerId}, ${found.firstOffset} …, last stable ${found.lastStableOffset}`
+    const isFirstOffsetValid = firstOffset === transaction.firstOffset || (knownFrom > 0 && firstOffset < knownFrom)
+    const isStableOffsetValid =
+      lastStableOffset === transaction.lastStableOffset || (knownFrom > 0 && lastStableOffset < knownFrom)
+    if (producerId === transaction.producerId && isFirstOffsetValid && isStableOffsetValid) return
+    const entry = `producer ${producerId}, offsets ${firstOffset} … ${transaction.lastOffset}, last stable ${lastStableOffset}`
+    const batches = `producer ${transaction.producerId}, ${transaction.firstOffset} …, last stable ${transaction.lastStableOffset}`
     this.reader.reportMismatch(`the entry has ${entry}, but the batches have ${batches}`)
   }
 
-  #missing(found: AbortedTransaction): void {
-    const message = `the transaction of producer ${found.producerId} that was aborted at offset ${found.lastOffset} is missing`
+  #reportMissingEntry(transaction: AbortedTransaction): void {
+    const message = `the transaction of producer ${transaction.producerId} that was aborted at offset ${transaction.lastOffset} is missing`
     this.reader.reportMismatch(message)
   }
 

@@ -51,8 +51,8 @@ function metadataLogReport(report: VerifyReport): VerifyReport {
   return {
     ...report,
     finding(finding) {
-      const isReserve = finding.code === 'zero-tail' && finding.severity !== 'damage'
-      if (!isReserve && finding.code !== 'unchecked-snapshot') report.finding(finding)
+      const isPreallocation = finding.code === 'zero-tail' && finding.severity !== 'damage'
+      if (!isPreallocation && finding.code !== 'unchecked-snapshot') report.finding(finding)
     }
   }
 }
@@ -70,8 +70,8 @@ function reportMissing(
   partitions: readonly string[],
   options: VerifyDirectoryOptions
 ): void {
-  const missing = [...context.recoveryPoints.keys()].filter(name => !partitions.includes(name))
-  for (const name of missing) {
+  const missingPartitions = [...context.recoveryPoints.keys()].filter(name => !partitions.includes(name))
+  for (const name of missingPartitions) {
     const addFinding = reporterFor(options.report, `${options.directory}/${name}`)
     addFinding('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
   }

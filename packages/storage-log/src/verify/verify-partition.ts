@@ -68,16 +68,16 @@ class PartitionCheck {
   }
 
   async run(): Promise<PartitionFacts> {
-    this.#list()
+    this.#listFiles()
     this.#logStartOffset = this.#readLogStart() ?? this.#context.logStarts.get(this.#name) ?? 0
     const { directory } = this.#options
     const isKafka = this.#context.isKafka === true
-    const epochs = this.#guarded(directory, () => new EpochsCheck(this.#options, this.#logStartOffset, isKafka))
+    const epochs = this.#catchDiskError(directory, () => new EpochsCheck(this.#options, this.#logStartOffset, isKafka))
     const snapshots = new SnapshotsCheck(this.#options, this.#snapshotOffsets)
     await this.#checkSegments(epochs, snapshots)
     const endOffset = Math.max(0, this.#scan.endOffset)
     if (this.#segments.length > 0) this.#checkEnd(endOffset)
-    this.#guarded(directory, () => snapshots.end(endOffset, this.#isClean))
+    this.#catchDiskError(directory, () => snapshots.end(endOffset, this.#isClean))
     epochs?.end(endOffset, this.#isClean)
     const { batches, records, bytes } = this.#scan
     const logStartOffset = Math.max(this.#logStartOffset, this.#segments[0] ?? 0)
@@ -92,11 +92,13 @@ class PartitionCheck {
     }
   }
 
-  #list(): void {
+  #listFiles(): void {
     const { disk, directory } = this.#options
-    const names = this.#guarded(directory, () => disk.list(directory)) ?? []
-    const known = new Map(names.map(entry => [entry.name, entry.isDirectory ? null : classifyFileName(entry.name)]))
-    for (const [name, file] of known) {
+    const names = this.#catchDiskError(directory, () => disk.list(directory)) ?? []
+    const filesByName = new Map(
+      names.map(entry => [entry.name, entry.isDirectory ? null : classifyFileName(entry.name)])
+    )
+    for (const [name, file] of filesByName) {
       if (file === null || file.suffixes.length > 0 || file.kind === 'manifest')
         this.#reportLeftover(name, file?.kind ?? null)
       else if (file.kind === 'log') this.#segments.push(file.baseOffset)
@@ -104,7 +106,7 @@ class PartitionCheck {
     }
     this.#segments.sort((a, b) => a - b)
     this.#snapshotOffsets.sort((a, b) => a - b)
-    for (const [name, file] of known) {
+    for (const [name, file] of filesByName) {
       const isIndex = file !== null && file.suffixes.length === 0 && file.kind.endsWith('index')
       if (isIndex && !this.#segments.includes(file.baseOffset))
         this.#addFinding(name, 'info', 'leftover', 'its segment is missing')
@@ -121,20 +123,20 @@ class PartitionCheck {
         'a quarantined corrupt segment; the partition stays offline until an operator restores or removes it'
       return this.#addFinding(name, 'damage', 'quarantined', message)
     }
-    const what =
+    const description =
       kind === 'manifest' || suffix === 'swap' || suffix === 'cleaned'
         ? 'left by an interrupted compaction; the next start finishes or undoes it'
         : suffix === 'torn'
           ? `bytes that log recovery truncated from the segment at byte ${file.tornPosition}; they are not served`
           : 'left by an interrupted deletion or replacement; the next start removes it'
-    this.#addFinding(name, 'info', 'leftover', what)
+    this.#addFinding(name, 'info', 'leftover', description)
   }
 
   /** Returns null if the log start file is missing or corrupt. The log directory's checkpoint then applies. */
   #readLogStart(): number | null {
     const { disk, directory, report } = this.#options
     const path = `${directory}/${LOG_START_FILE}`
-    const bytes = this.#guarded(path, () =>
+    const bytes = this.#catchDiskError(path, () =>
       disk.exists(path) ? readLimited(disk, path, reporterFor(report, path)) : null
     )
     if (bytes === null) return null
@@ -178,7 +180,7 @@ class PartitionCheck {
     try {
       await checkSegment(job, this.#scan)
     } catch (error) {
-      this.#unreadable(`${directory}/${logFileName(baseOffset, 'log')}`, error, this.#segments[i + 1] ?? null)
+      this.#reportUnreadable(`${directory}/${logFileName(baseOffset, 'log')}`, error, this.#segments[i + 1] ?? null)
       this.#scan.isAfterCorruption = true
       checks.replay.markInexact()
     }
@@ -190,24 +192,24 @@ class PartitionCheck {
   }
 
   #checkEnd(endOffset: number): void {
-    const last = logFileName(this.#segments.at(-1) as number, 'log')
+    const lastSegmentName = logFileName(this.#segments.at(-1) as number, 'log')
     const { isLive = false } = this.#options
     const recoveryPoint = this.#recoveryPoint
     if (!this.#scan.isAfterCorruption && !isLive && endOffset < recoveryPoint) {
       const message = `the log ends at offset ${endOffset}, below the checkpointed recovery point ${recoveryPoint}`
-      this.#addFinding(last, 'damage', 'lost-records', message)
+      this.#addFinding(lastSegmentName, 'damage', 'lost-records', message)
     } else if (this.#isClean && recoveryPoint >= 0 && endOffset > recoveryPoint && !this.#scan.isAfterCorruption) {
       const message = `the log ends at offset ${endOffset}; at the clean shutdown it ended at ${recoveryPoint}`
-      this.#addFinding(last, 'damage', 'offset-order', message)
+      this.#addFinding(lastSegmentName, 'damage', 'offset-order', message)
     }
     if (endOffset < this.#logStartOffset && !isLive) {
       const message = `the log starts at offset ${this.#logStartOffset} and ends at ${endOffset}`
-      this.#addFinding(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+      this.#addFinding(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
-    const cleaned = this.#context.cleaned?.get(this.#name) ?? 0
-    if (cleaned > endOffset && !isLive) {
-      const message = `compaction was at offset ${cleaned}, the log ends at ${endOffset}`
-      this.#addFinding(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+    const firstDirtyOffset = this.#context.cleaned?.get(this.#name) ?? 0
+    if (firstDirtyOffset > endOffset && !isLive) {
+      const message = `compaction was at offset ${firstDirtyOffset}, the log ends at ${endOffset}`
+      this.#addFinding(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
   }
 
@@ -216,17 +218,17 @@ class PartitionCheck {
     reporterFor(this.#options.report, `${this.#options.directory}/${name}`)(severity, code, position, message)
   }
 
-  #guarded<T>(path: string, run: () => T): T | null {
+  #catchDiskError<T>(path: string, run: () => T): T | null {
     try {
       return run()
     } catch (error) {
-      this.#unreadable(path, error)
+      this.#reportUnreadable(path, error)
       return null
     }
   }
 
-  /** `nextOffset`: where readable records begin again, if `path` has records. */
-  #unreadable(path: string, error: unknown, nextOffset?: number | null): void {
+  /** Reports a disk error as a finding. For a segment, `nextOffset` is the offset of the next readable record. */
+  #reportUnreadable(path: string, error: unknown, nextOffset?: number | null): void {
     if (!(error instanceof DiskError)) throw error
     const wasDeleted = isFileMissing(error) && this.#options.isLive === true
     const message = wasDeleted ? 'it was deleted during verification' : error.message

@@ -1,4 +1,4 @@
-// The testkit's part inside a broker's process. Only the testkit creates one, so a production broker has none of this.
+// The agent, which executes testkit commands inside a broker's process. Production brokers have no agent.
 import { type Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { clusterFaultCommands } from './faults/cluster-fault-commands.ts'
@@ -9,7 +9,7 @@ import { resetCommands } from './reset-commands.ts'
 import { clusterCommands, setupCommands } from './setup-commands.ts'
 import { CatchingUpBroker, SkippedTime, timeCommands } from './time-commands.ts'
 
-/** Arguments and results are structured-cloneable, because the broker may be another process. */
+/** The agent's commands. Arguments and results are structured-cloneable, because calls may use IPC. */
 export type AgentCommands = Agent['commands']
 export type Agent = ReturnType<typeof createAgent>
 

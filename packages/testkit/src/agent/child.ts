@@ -17,7 +17,7 @@ export interface ChildCommands extends AgentCommands {
   shutDown(): Promise<void>
 }
 
-/** Resolves with the exit code. */
+/** Runs the broker in this child process, and resolves with its exit code. */
 export async function runChild(isMemory: boolean): Promise<number> {
   // The test process is gone. A graceful shutdown would wait for peers that are exiting, too.
   const exit = (): void => void process.kill(process.pid, 'SIGKILL')
@@ -26,24 +26,24 @@ export async function runChild(isMemory: boolean): Promise<number> {
   const commands = { shutDown: async () => void process.emit('SIGTERM', 'SIGTERM') }
   const host = openChannel<ChildHost>(process, commands)
   const state = await host.state()
-  let prepared: Prepared
+  let startupOptions: StartupOptions
   try {
-    prepared = await prepare(isMemory)
+    startupOptions = await prepare(isMemory)
   } catch (error) {
     if (!(error instanceof ConfigErrors) && (error as Error).name !== 'SpecError') throw error
     process.stderr.write(`${(error as Error).message}\n`)
     return ExitCode.config
   }
-  const { disk, onStarted } = prepared
+  const { disk, onStarted } = startupOptions
   return runBroker({
-    ...prepared,
+    ...startupOptions,
     async onStarted(admin, stopRequested, addresses) {
       await onStarted?.(admin, stopRequested, addresses)
       await host.started(addresses)
     },
     createBroker(defaults) {
-      const { logChecker: _, ...withoutThreads } = defaults
-      const options = disk === undefined ? defaults : { ...withoutThreads, ...onDisk(disk, defaults.clock) }
+      const { logChecker: _, ...threadlessOptions } = defaults
+      const options = disk === undefined ? defaults : { ...threadlessOptions, ...onDisk(disk, defaults.clock) }
       const agent = createAgent(options, host, state)
       Object.assign(commands, agent.commands)
       return agent.broker
@@ -51,10 +51,10 @@ export async function runChild(isMemory: boolean): Promise<number> {
   })
 }
 
-type Prepared = Pick<RunOptions, 'disk' | 'onStarted'>
+type StartupOptions = Pick<RunOptions, 'disk' | 'onStarted'>
 
-/** STREAMBUS_APPLY works as it does for `streambus start`. */
-async function prepare(isMemory: boolean): Promise<Prepared> {
+/** Sets up in-memory storage if requested, and loads the STREAMBUS_APPLY file as `streambus start` does. */
+async function prepare(isMemory: boolean): Promise<StartupOptions> {
   const file = process.env['STREAMBUS_APPLY']?.trim() ?? ''
   const config = (): Promise<Config> =>
     startConfig({ environment: process.env, readFile: configFile => readFileSync(configFile) })

@@ -1,9 +1,9 @@
-// What the commands of an agent share.
+// The context and state types shared by the commands of an agent, the testkit's code inside a broker.
 import type { TimeSkip } from '@streambus/base'
 import type { Broker, Config, LocalAdmin } from '@streambus/broker'
 import type { FaultHost, FaultState } from '../faults/fault-state.ts'
 
-/** What a broker must know when it starts or restarts. Structured-cloneable. */
+/** The faults and time skips that a broker receives when it starts or restarts. Structured-cloneable. */
 export interface AgentState {
   readonly faults: FaultState
   readonly timeSkips: TimeSkip[]
@@ -19,8 +19,8 @@ export interface AgentContext {
   /** The broker's static configuration. */
   readonly config: Config
   readonly host: AgentHost
-  /** Throws unless the broker is running. */
+  /** Returns the broker's internal components. Throws unless the broker is running. */
   parts(): NonNullable<Broker['parts']>
-  /** Requests that bypass listeners and ACLs. Throws unless the broker is running. */
+  /** Returns an admin client that bypasses listeners and ACLs. Throws unless the broker is running. */
   admin(): LocalAdmin
 }

@@ -22,7 +22,7 @@ export interface PartitionLag {
 export interface QueueBacklog {
   readonly topic: string
   readonly partition: number
-  /** Null: the leader is unavailable. */
+  /** The number of unfinished jobs, or null if the leader is unavailable. */
   readonly jobs: number | null
 }
 
@@ -32,7 +32,7 @@ const COUNT_ONLY = { withAges: false, budgetMs: 1_000 }
 export function groupCommands(context: AgentContext) {
   const { parts } = context
   return {
-    /** Null: there is no such share group. Rejects while the coordinator is unavailable. */
+    /** A share group's backlog, or null if it does not exist. Rejects while the coordinator is unavailable. */
     async queueBacklogs(group: string): Promise<QueueBacklog[] | null> {
       const queue = requireCoordinator(group, await parts().clusterView.queue(group))
       if (queue === null) return null
@@ -40,7 +40,7 @@ export function groupCommands(context: AgentContext) {
         return { topic, partition, jobs: measure && Object.values(measure.jobs).reduce((sum, count) => sum + count, 0) }
       })
     },
-    /** Null: there is no such group. Rejects while the coordinator is unavailable. */
+    /** A group's members and offsets, or null if it does not exist. Rejects while the coordinator is unavailable. */
     async groupState(group: string): Promise<GroupState | null> {
       const value = requireCoordinator(group, await parts().clusterView.group(group))
       if (value === null) return null
@@ -56,10 +56,10 @@ export function groupCommands(context: AgentContext) {
     /** The lag of every partition of `topics`. Rejects if a topic does not exist. */
     async partitionLags(group: string, topics: readonly string[], offsets: GroupState['offsets']) {
       const lags = topics.map(topic => {
-        const committed = offsets.flatMap(each =>
-          each.topic === topic ? [[each.partition, each.offset] as const] : []
+        const committedOffsets = offsets.flatMap(commit =>
+          commit.topic === topic ? [[commit.partition, commit.offset] as const] : []
         )
-        return topicLags(context, { group, topic }, new Map(committed))
+        return topicLags(context, { group, topic }, new Map(committedOffsets))
       })
       return (await Promise.all(lags)).flat()
     }
@@ -77,23 +77,23 @@ function requireCoordinator<T>(
 async function topicLags(
   context: AgentContext,
   { group, topic }: { readonly group: string; readonly topic: string },
-  committed: ReadonlyMap<number, number>
+  committedOffsets: ReadonlyMap<number, number>
 ): Promise<PartitionLag[]> {
   const { data, lag } = context.parts()
   const partitions = partitionsOf(context, topic).indexes
   // This also waits until the high watermark covers what was acknowledged with acks=1.
-  const ends = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
+  const endOffsets = await data.reader.offsets({ topic, partitions, timestamp: null }, { timeoutMs: LEADER_TIMEOUT_MS })
   const queries = partitions.map(partition => ({
     group,
     topic,
     partition,
-    committedOffset: committed.get(partition) ?? 0
+    committedOffset: committedOffsets.get(partition) ?? 0
   }))
   const backlogs = await lag.backlogs.measure(queries, COUNT_ONLY)
-  return ends.map((end, partition) => ({
+  return endOffsets.map((end, partition) => ({
     topic,
     partition,
-    committedOffset: committed.get(partition) ?? null,
+    committedOffset: committedOffsets.get(partition) ?? null,
     backlog: end instanceof Error ? null : (backlogs[partition] ?? null),
     hasOpenTransaction: !(end instanceof Error) && end.lastStableOffset < end.highWatermark
   }))

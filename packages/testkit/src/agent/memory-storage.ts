@@ -14,9 +14,9 @@ export function memoryStorage(logDirs: readonly string[]): Disk {
   const memory = new MemoryDisk()
   const roots = logDirs.map(withSeparator)
   const diskOf = (file: string): Disk => {
-    const absolute = withSeparator(file)
+    const absolutePath = withSeparator(file)
     // A log directory is created and fsynced through its parents.
-    return roots.some(root => absolute.startsWith(root) || root.startsWith(absolute)) ? memory : nodeDisk
+    return roots.some(root => absolutePath.startsWith(root) || root.startsWith(absolutePath)) ? memory : nodeDisk
   }
   return {
     open: (file, options) => diskOf(file).open(file, options),
@@ -34,7 +34,7 @@ export function memoryStorage(logDirs: readonly string[]): Disk {
   }
 }
 
-/** Worker threads can only access the real disk. */
+/** Broker options for `disk`. Compaction runs inline, because worker threads can only access the real disk. */
 export function onDisk(disk: Disk, clock: Clock): Pick<BrokerOptions, 'disk' | 'compaction'> {
   return { disk, compaction: inlineRunner(disk, clock) }
 }

@@ -39,9 +39,9 @@ export function recordCommands(context: AgentContext) {
   return {
     /** Resolves with whether this broker has all committed metadata; false: no controller confirms it. */
     catchUp: async () => parts().peers.isUpToDate(),
-    /** Auto-creates the topic if the broker would for a producer. One position for each record, in order. */
+    /** Appends records, and returns the partition and offset of each. Auto-creates the topic if that is enabled. */
     appendRecords: (topic: string, records: readonly NewRecord[]) => appendRecords(context, topic, records),
-    /** Rejects unless every partition can be read. */
+    /** Reads a topic's records. Rejects unless every partition can be read. */
     readRecords: (read: TopicRead) => readRecords(context, read),
     /** A GET request to the schema registry. Null: not found. */
     async getSchema(path: string, query = ''): Promise<unknown> {
@@ -64,9 +64,12 @@ export function partitionsOf(
   const { image } = parts().controller
   const topic = image.topicByName(name)
   if (topic === undefined) {
-    const names = Array.from(image.topics(), each => each.name).filter(each => !each.startsWith('_'))
-    const listed = names.sort().slice(0, TOPICS_LISTED_MAX).join(', ') + (names.length > TOPICS_LISTED_MAX ? ', …' : '')
-    throw new Error(`topic ${name} does not exist; ${listed === '' ? 'there are no topics' : `topics: ${listed}`}`)
+    const names = Array.from(image.topics(), entry => entry.name).filter(entry => !entry.startsWith('_'))
+    const topicList =
+      names.sort().slice(0, TOPICS_LISTED_MAX).join(', ') + (names.length > TOPICS_LISTED_MAX ? ', …' : '')
+    throw new Error(
+      `topic ${name} does not exist; ${topicList === '' ? 'there are no topics' : `topics: ${topicList}`}`
+    )
   }
   const count = topic.partitions.length
   if (partition !== undefined && partition >= count)
@@ -82,22 +85,24 @@ export async function appendRecords(
   await autoCreate(context, topic)
   const count = partitionsOf(context, topic).indexes.length
   const nowMs = context.admin().clock.wallMs()
-  let keyless = 0
-  const assigned = records.map(({ key = null, timestamp = nowMs, ...record }) => {
+  let keylessCount = 0
+  const assignedRecords = records.map(({ key = null, timestamp = nowMs, ...record }) => {
     if (record.partition !== undefined) partitionsOf(context, topic, record.partition)
-    const partition = record.partition ?? (key === null ? keyless++ % count : partitionForKey(key, count))
+    const partition = record.partition ?? (key === null ? keylessCount++ % count : partitionForKey(key, count))
     return { ...record, key, timestamp, partition, offset: -1 }
   })
   // With a producer id, a retry after a failover cannot duplicate a batch.
   const producerId = await context.parts().coordinators.transactions.producerIds.take()
   const appends = Array.from(
-    Map.groupBy(assigned, ({ partition }) => partition),
+    Map.groupBy(assignedRecords, ({ partition }) => partition),
     ([partition, partitionRecords]) => appendToPartition(context, { topic, partition, producerId }, partitionRecords)
   )
-  const failed = (await Promise.allSettled(appends)).find(each => each.status === 'rejected')
-  if (failed === undefined) return assigned.map(({ partition, offset }) => ({ partition, offset }))
-  const written = assigned.filter(({ offset }) => offset >= 0).length
-  throw new Error(`${(failed.reason as Error).message}; ${written} of ${assigned.length} records were acknowledged`)
+  const failure = (await Promise.allSettled(appends)).find(result => result.status === 'rejected')
+  if (failure === undefined) return assignedRecords.map(({ partition, offset }) => ({ partition, offset }))
+  const ackedCount = assignedRecords.filter(({ offset }) => offset >= 0).length
+  throw new Error(
+    `${(failure.reason as Error).message}; ${ackedCount} of ${assignedRecords.length} records were acknowledged`
+  )
 }
 
 async function autoCreate({ parts, config }: AgentContext, topic: string): Promise<void> {
@@ -122,8 +127,8 @@ async function appendToPartition(
     const batch = builder.build({ producerId, producerEpoch: 0, baseSequence: sequence })
     try {
       const baseOffset = await parts().data.writer.append({ topic, partition, batch })
-      for (const [at, record] of records.slice(sequence, sequence + builder.recordCount).entries())
-        record.offset = baseOffset + at
+      for (const [index, record] of records.slice(sequence, sequence + builder.recordCount).entries())
+        record.offset = baseOffset + index
       sequence += builder.recordCount
     } catch (error) {
       const { errorName = 'UNKNOWN_SERVER_ERROR', message } = error as Error & { readonly errorName?: string }
@@ -144,9 +149,9 @@ export async function readRecords(context: AgentContext, read: TopicRead): Promi
   const nextOffsets = new Map(after?.topicId === topicId ? after.nextOffsets : [])
   const records: (BatchRecord & ProducedRecord)[] = []
   const unstablePartitions: number[] = []
-  const ends = await reader.offsets({ topic, partitions: indexes, timestamp: null }, { timeoutMs })
-  for (const [at, end] of ends.entries()) {
-    const partition = indexes[at] as number
+  const endOffsets = await reader.offsets({ topic, partitions: indexes, timestamp: null }, { timeoutMs })
+  for (const [index, end] of endOffsets.entries()) {
+    const partition = indexes[index] as number
     const fail = (reason: string): never => {
       throw new Error(`partition ${partition} of ${topic} cannot be read: ${reason}`)
     }

@@ -1,4 +1,4 @@
-// Agent commands that record the cluster's state after the start, and return to it. Each of them can be retried.
+// Agent commands that capture the cluster's initial state and restore it. Each command can be retried.
 import { isDeepStrictEqual } from 'node:util'
 import { nodePrng } from '@streambus/base/node'
 import { INTERNAL_TOPICS, type MetadataRecord, randomUuid } from '@streambus/broker'
@@ -61,26 +61,26 @@ export function resetCommands(context: AgentContext) {
 
 async function restore(context: AgentContext, baseline: Baseline): Promise<void> {
   const { controller } = context.parts()
-  const current = topicTemplates(controller.image.records())
-  const desired = topicTemplates(baseline.metadata)
+  const currentTopics = topicTemplates(controller.image.records())
+  const desiredTopics = topicTemplates(baseline.metadata)
   const schemas = await restoredSchemas(context, baseline.schemas)
   // The registry's topic stays even if the baseline has none, because it holds the highest schema id.
-  const schemasTopic = desired.get(SCHEMAS_TOPIC) ?? current.get(SCHEMAS_TOPIC)
-  if (schemasTopic !== undefined) desired.set(SCHEMAS_TOPIC, schemasTopic)
-  const unchanged = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
-  const checks = Array.from(desired.values(), async topic => {
-    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, current.get(topic.name))) return
-    if (await isUnwritten(context, topic)) unchanged.add(topic.name)
+  const schemasTopic = desiredTopics.get(SCHEMAS_TOPIC) ?? currentTopics.get(SCHEMAS_TOPIC)
+  if (schemasTopic !== undefined) desiredTopics.set(SCHEMAS_TOPIC, schemasTopic)
+  const unchangedTopics = new Set(schemas === null ? [...INTERNAL_TOPICS, SCHEMAS_TOPIC] : INTERNAL_TOPICS)
+  const checks = Array.from(desiredTopics.values(), async topic => {
+    if (topic.name === SCHEMAS_TOPIC || !isDeepStrictEqual(topic, currentTopics.get(topic.name))) return
+    if (await isUnwritten(context, topic)) unchangedTopics.add(topic.name)
   })
   await Promise.all(checks)
-  // One batch, so that a connected client cannot auto-create a topic between its deletion and its creation.
+  // Commit one batch, so that a client cannot auto-create a topic between its deletion and its re-creation.
   const decide = (): { records: MetadataRecord[]; respond: () => null } => {
-    const removed = Array.from(controller.image.topics()).filter(({ name }) => !unchanged.has(name))
-    const created = Array.from(desired.values()).filter(({ name }) => !unchanged.has(name))
+    const topicsToRemove = Array.from(controller.image.topics()).filter(({ name }) => !unchangedTopics.has(name))
+    const topicsToCreate = Array.from(desiredTopics.values()).filter(({ name }) => !unchangedTopics.has(name))
     const records = [
-      ...removed.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
+      ...topicsToRemove.map(({ id }) => ({ type: 'topic-removed', topicId: id }) as const),
       ...revertingRecords(controller.image.records(), baseline.metadata),
-      ...created.flatMap(topic => topicRecords(topic, randomUuid(nodePrng)))
+      ...topicsToCreate.flatMap(topic => topicRecords(topic, randomUuid(nodePrng)))
     ]
     return { records, respond: () => null }
   }
@@ -93,8 +93,8 @@ async function restore(context: AgentContext, baseline: Baseline): Promise<void>
 
 async function isUnwritten({ parts }: AgentContext, { name, partitions }: TopicTemplate): Promise<boolean> {
   const request = { topic: name, partitions: [...partitions.keys()], timestamp: null }
-  const ends = await parts().data.reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS })
-  return ends.every(end => !(end instanceof Error) && end.highWatermark === 0)
+  const endOffsets = await parts().data.reader.offsets(request, { timeoutMs: LEADER_TIMEOUT_MS })
+  return endOffsets.every(end => !(end instanceof Error) && end.highWatermark === 0)
 }
 
 async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<NewRecord[]> {
@@ -104,12 +104,12 @@ async function schemaRecords(context: AgentContext, timeoutMs: number): Promise<
   return records.flatMap(({ key, value }) => (key === null ? [] : [{ key, value }]))
 }
 
-/** The records for a new `_schemas`; null if the present one has no change. */
+/** The records for a re-created `_schemas` topic, or null if the current topic needs no change. */
 async function restoredSchemas(context: AgentContext, baseline: readonly NewRecord[]): Promise<NewRecord[] | null> {
-  const current = await schemaRecords(context, LEADER_TIMEOUT_MS)
-  if (isDeepStrictEqual(current, baseline)) return null
+  const currentRecords = await schemaRecords(context, LEADER_TIMEOUT_MS)
+  if (isDeepStrictEqual(currentRecords, baseline)) return null
   // A client may have cached an id, which must never come to mean another schema.
   const { idReservations } = await import('@streambus/schema-registry')
-  const restored = [...baseline, ...idReservations([...baseline, ...current])]
-  return isDeepStrictEqual(current, restored) ? null : restored
+  const restoredRecords = [...baseline, ...idReservations([...baseline, ...currentRecords])]
+  return isDeepStrictEqual(currentRecords, restoredRecords) ? null : restoredRecords
 }

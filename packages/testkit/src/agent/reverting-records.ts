@@ -4,14 +4,14 @@ import type { MetadataRecord } from '@streambus/broker'
 
 type RecordOf<Type> = MetadataRecord & { readonly type: Type }
 
-/** A topic without its id and epochs: equal templates are topics that a test cannot tell apart while empty. */
+/** A topic's metadata without its id and epochs. Empty topics with equal templates look the same to a test. */
 export interface TopicTemplate {
   readonly name: string
   readonly partitions: Pick<RecordOf<'partition'>, 'leader' | 'replicas' | 'isr'>[]
   readonly configs: RecordOf<'config'>[]
 }
 
-/** `snapshot`: the records of an image, in which partitions and settings follow their topic. */
+/** Extracts the topics from a metadata snapshot, in which partition and config records follow their topic record. */
 export function topicTemplates(snapshot: readonly MetadataRecord[]): Map<string, TopicTemplate> {
   const topics: TopicTemplate[] = []
   for (const record of snapshot) {
@@ -27,26 +27,30 @@ export function topicTemplates(snapshot: readonly MetadataRecord[]): Map<string,
 
 /** Creates the topic, empty and with its preferred leaders. Every broker must be live. */
 export function topicRecords({ name, partitions, configs }: TopicTemplate, id: string): MetadataRecord[] {
-  const created = partitions.map(({ replicas }, index): MetadataRecord => {
+  const partitionRecords = partitions.map(({ replicas }, index): MetadataRecord => {
     const state = { leader: replicas[0] ?? -1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
     return { type: 'partition', topicId: id, index, ...state, directories: replicas.map(() => '') }
   })
-  return [{ type: 'topic', name, id }, ...created, ...configs]
+  return [{ type: 'topic', name, id }, ...partitionRecords, ...configs]
 }
 
 /** Reverts the settings of brokers and groups, the ACLs, the SCRAM users and the quotas. */
 export function revertingRecords(
-  current: readonly MetadataRecord[],
-  desired: readonly MetadataRecord[]
+  currentRecords: readonly MetadataRecord[],
+  desiredRecords: readonly MetadataRecord[]
 ): MetadataRecord[] {
-  const [before, after] = [byRemoval(current), byRemoval(desired)]
-  const removals = [...before].flatMap(([key, { removal }]) => (after.has(key) ? [] : [removal]))
-  const changes = [...after].filter(([key, { record }]) => !isDeepStrictEqual(record, before.get(key)?.record))
+  const [currentEntries, desiredEntries] = [indexByRemovalRecord(currentRecords), indexByRemovalRecord(desiredRecords)]
+  const removals = [...currentEntries].flatMap(([key, { removal }]) => (desiredEntries.has(key) ? [] : [removal]))
+  const changes = [...desiredEntries].filter(
+    ([key, { record }]) => !isDeepStrictEqual(record, currentEntries.get(key)?.record)
+  )
   return [...removals, ...changes.map(([, { record }]) => record)]
 }
 
-/** The record that removes an entry also identifies it. */
-function byRemoval(snapshot: readonly MetadataRecord[]): Map<string, Record<'record' | 'removal', MetadataRecord>> {
+/** Indexes a snapshot's records by the JSON of the record that would remove each, which is a unique key. */
+function indexByRemovalRecord(
+  snapshot: readonly MetadataRecord[]
+): Map<string, Record<'record' | 'removal', MetadataRecord>> {
   return new Map(
     snapshot.flatMap(record => {
       const removal = removalOf(record)

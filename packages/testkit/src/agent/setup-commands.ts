@@ -26,14 +26,14 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
     throw new Error(`the schema of topic ${topic} was not registered: ${message}`)
   }
   return {
-    /** Caps the replication factors at the number of live brokers. */
+    /** Applies a spec, with its replication factors capped at the number of live brokers. */
     async applySpec(spec: Spec) {
       const { applyForTest, localTarget } = await import('@streambus/apply')
       await applyForTest(spec, localTarget(admin()))
     },
     /** Creates the topics that do not exist, and registers their schemas. */
-    async setUpTopics(requested: Topics) {
-      const topics = newTopicsOf(requested).map(({ name, partitions, replicationFactor, configs = [] }) => ({
+    async setUpTopics(requestedTopics: Topics) {
+      const topics = newTopicsOf(requestedTopics).map(({ name, partitions, replicationFactor, configs = [] }) => ({
         name,
         numPartitions: partitions ?? BROKER_DEFAULT,
         replicationFactor: replicationFactor ?? BROKER_DEFAULT,
@@ -41,7 +41,7 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
         configs: [...configs]
       }))
       throwIfNotCreated((await admin().send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS })).topics)
-      for (const [topic, { schema }] of topicEntries(requested)) if (schema) await registerSchema(topic, schema)
+      for (const [topic, { schema }] of topicEntries(requestedTopics)) if (schema) await registerSchema(topic, schema)
     },
     /** Whether this broker knows the topics, and serves the partitions that it leads. */
     async servesTopics(names: readonly string[]) {
@@ -50,7 +50,7 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
         controller.image
           .topicByName(name)
           ?.partitions.every(
-            ({ leader }, at) => leader !== nodeId || typeof partitions.leader(name, at) !== 'string'
+            ({ leader }, index) => leader !== nodeId || typeof partitions.leader(name, index) !== 'string'
           ) ?? false
       return names.every(isServed)
     },
@@ -61,7 +61,7 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
 export function clusterCommands({ nodeId, parts, admin }: AgentContext) {
   return {
     nodeId: async () => nodeId,
-    /** The state according to this broker's metadata. */
+    /** The numbers of live brokers and voters, according to this broker's metadata. */
     async membership() {
       const { send } = admin()
       const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]

@@ -1,10 +1,10 @@
-// The broker's side of `advanceTime`: keeps the time skips, and runs the work that they have made due.
+// The broker's side of `advanceTime`: stores the skipped time, and runs the retention and expiry that become due.
 import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/base'
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
 import type { AgentContext } from './context.ts'
 
-/** In the first log directory, for a new `startBroker` on the same `dataDir`. */
-const FILE = 'testkit-time-skips.json'
+/** Stores the time skips in the first log directory, so that a later `startBroker` on the same `dataDir` has them. */
+const TIME_SKIPS_FILE = 'testkit-time-skips.json'
 /** After this time, `expireCoordinatorState` reports what it is waiting for. */
 const MARKERS_MS_MAX = 1_000
 
@@ -21,7 +21,7 @@ export class SkippedTime {
   readonly #disk: BrokerOptions['disk']
   readonly #path: string
 
-  constructor({ clock, disk, config }: BrokerOptions, known: readonly TimeSkip[]) {
+  constructor({ clock, disk, config }: BrokerOptions, initialSkips: readonly TimeSkip[]) {
     this.clock = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs(),
@@ -30,9 +30,9 @@ export class SkippedTime {
       skips: this.#skips
     }
     this.#disk = disk
-    this.#path = `${config.values['log.dirs'][0]}/${FILE}`
+    this.#path = `${config.values['log.dirs'][0]}/${TIME_SKIPS_FILE}`
     if (disk.exists(this.#path)) this.add(JSON.parse(readWhole(disk, this.#path).toString()) as TimeSkip[])
-    this.add(known)
+    this.add(initialSkips)
   }
 
   add(skips: readonly TimeSkip[]): void {
@@ -59,8 +59,8 @@ export class CatchingUpBroker extends Broker {
     this.#time = time
   }
 
-  override async start(cancelled: AbortSignal | null = null): Promise<Addresses> {
-    const addresses = await super.start(cancelled)
+  override async start(signal: AbortSignal | null = null): Promise<Addresses> {
+    const addresses = await super.start(signal)
     if (this.#time.clock.skips?.length) {
       this.#time.save()
       await this.parts?.maintenance.catchUp()
@@ -72,23 +72,23 @@ export class CatchingUpBroker extends Broker {
 export function timeCommands(context: AgentContext, time: SkippedTime) {
   const { parts } = context
   return {
-    /** Skips that are known already are ignored. */
+    /** Adds time skips, ignoring those that this broker already has. */
     addTimeSkips: async (skips: readonly TimeSkip[]) => time.add(skips),
     saveTimeSkips: async () => time.save(),
     forgetTimeSkips: async () => time.forget(),
-    /** For the partitions led here: the offset that the high watermark will reach without further writes. */
+    /** For each partition that this broker leads, the offset that its high watermark will reach without new writes. */
     async leaderEndOffsets(): Promise<EndOffsets> {
       const { partitions } = parts()
-      const ends = new Map<string, number>()
-      for (const { topic, index } of partitions.offline()) ends.set(`${topic}-${index}`, 0)
+      const endOffsets = new Map<string, number>()
+      for (const { topic, index } of partitions.offline()) endOffsets.set(`${topic}-${index}`, 0)
       for (const { replica, isUnderMinIsr } of partitions.leaderships()) {
         const end = isUnderMinIsr ? replica.highWatermark : replica.log.logEndOffset
-        ends.set(`${replica.topic}-${replica.index}`, end)
+        endOffsets.set(`${replica.topic}-${replica.index}`, end)
       }
-      return ends
+      return endOffsets
     },
-    /** Whether every leader is listed in `ends`, and this broker's in-sync replicas have reached those offsets. */
-    checkReplicated: async (ends: EndOffsets) => checkReplicated(context, ends),
+    /** Checks that `endOffsets` covers every partition with a leader, and that local ISR members have reached them. */
+    checkReplicated: async (endOffsets: EndOffsets) => checkReplicated(context, endOffsets),
     expireCoordinatorState: () => expireCoordinatorState(context, time.clock),
     /** Retention, producer id expiry, compaction, and the delays and backoff of share groups. */
     async expireLogs() {
@@ -98,13 +98,13 @@ export function timeCommands(context: AgentContext, time: SkippedTime) {
   }
 }
 
-function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): PendingWork {
+function checkReplicated({ nodeId, parts }: AgentContext, endOffsets: EndOffsets): PendingWork {
   const { controller, partitions } = parts()
   for (const topic of controller.image.topics()) {
     for (const { index, leader, isr } of topic.partitions) {
       if (leader < 0) continue
       const name = `${topic.name}-${index}`
-      const end = ends.get(name)
+      const end = endOffsets.get(name)
       if (end === undefined) return `broker ${leader}, the leader of ${name}, is not serving it`
       const replica = isr.includes(nodeId) ? partitions.find(topic.name, index) : undefined
       if (replica !== undefined && replica.highWatermark < end) {
@@ -116,11 +116,11 @@ function checkReplicated({ nodeId, parts }: AgentContext, ends: EndOffsets): Pen
 }
 
 async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<PendingWork> {
-  const late = Promise.withResolvers<PendingWork>()
-  const pending = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
-  const timer = clock.after(MARKERS_MS_MAX, () => late.resolve(pending))
+  const timeout = Promise.withResolvers<PendingWork>()
+  const pendingReason = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
+  const timer = clock.after(MARKERS_MS_MAX, () => timeout.resolve(pendingReason))
   try {
-    return (await Promise.race([parts().coordinators.catchUp(), late.promise])) ?? null
+    return (await Promise.race([parts().coordinators.catchUp(), timeout.promise])) ?? null
   } catch (error) {
     if (error instanceof CoordinatorError) return `broker ${nodeId}: ${error.message}`
     throw error

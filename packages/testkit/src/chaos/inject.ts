@@ -18,16 +18,16 @@ export class Injector {
   /** The user's crash hook. */
   restart: (() => unknown) | null = null
   readonly #target: Controls
-  readonly #due: Map<string, ChaosFault>
+  readonly #scheduledFaults: Map<string, ChaosFault>
   readonly #fail: (error: unknown) => void
-  readonly #counts = new Map<string, number>()
+  readonly #requestCounts = new Map<string, number>()
   readonly #changes: Promise<void>[] = []
-  #restarting: Promise<unknown> | null = null
+  #pendingRestart: Promise<unknown> | null = null
 
   /** `fail` receives an error of the crash hook. */
   constructor(target: Controls, schedule: readonly ChaosFault[], fail: (error: unknown) => void) {
     this.#target = target
-    this.#due = new Map(schedule.map(fault => [`${fault.api} ${fault.nth}`, fault]))
+    this.#scheduledFaults = new Map(schedule.map(fault => [`${fault.api} ${fault.nth}`, fault]))
     this.#fail = fail
   }
 
@@ -37,28 +37,28 @@ export class Injector {
 
   /** Injects no further fault, and waits for the crash hook, which may be starting clients. */
   async stop(): Promise<void> {
-    this.#due.clear()
-    await this.#restarting
+    this.#scheduledFaults.clear()
+    await this.#pendingRestart
   }
 
-  /** Resolves when no cluster change is in progress. They give up once the brokers have stopped. */
+  /** Resolves when no cluster change is in progress. Pending changes end once the brokers have stopped. */
   async settled(): Promise<void> {
     await Promise.all(this.#changes)
   }
 
   async #onRequest(request: LoggedRequest): Promise<RuleAction | null> {
-    const nth = (this.#counts.get(request.api) ?? 0) + 1
-    this.#counts.set(request.api, nth)
-    const due = this.#due.get(`${request.api} ${nth}`)
-    if (due === undefined) return null
-    if (due.fault === 'crash' && !this.#crash()) return null
-    this.injected.push(due)
-    switch (due.fault) {
+    const nth = (this.#requestCounts.get(request.api) ?? 0) + 1
+    this.#requestCounts.set(request.api, nth)
+    const scheduledFault = this.#scheduledFaults.get(`${request.api} ${nth}`)
+    if (scheduledFault === undefined) return null
+    if (scheduledFault.fault === 'crash' && !this.#crash()) return null
+    this.injected.push(scheduledFault)
+    switch (scheduledFault.fault) {
       case 'error':
-        return { kind: 'error', error: due.error }
+        return { kind: 'error', error: scheduledFault.error }
       case 'delay':
       case 'throttle':
-        return { kind: due.fault, ms: due.ms }
+        return { kind: scheduledFault.fault, ms: scheduledFault.ms }
       case 'disconnect':
         return { kind: 'disconnect' }
       case 'dropResponse':
@@ -67,31 +67,36 @@ export class Injector {
       case 'rebalance':
       case 'moveLeader':
       case 'moveCoordinator':
-        await this.#hold(due, request)
+        await this.#awaitClusterChange(scheduledFault, request)
         return null
     }
   }
 
-  /** False without a hook, or while the application is still restarting. */
+  /** Starts the crash hook. Returns false if there is none, or if the application is still restarting. */
   #crash(): boolean {
-    if (this.restart === null || this.#restarting !== null) return false
-    this.#restarting = Promise.resolve()
+    if (this.restart === null || this.#pendingRestart !== null) return false
+    this.#pendingRestart = Promise.resolve()
       .then(this.restart)
       .catch(this.#fail)
       .finally(() => {
-        this.#restarting = null
+        this.#pendingRestart = null
       })
     return true
   }
 
-  async #hold(due: ChaosFault, request: LoggedRequest): Promise<void> {
+  async #awaitClusterChange(scheduledFault: ChaosFault, request: LoggedRequest): Promise<void> {
     // A change fails if it does not apply: there is only one replica, or the group has no members.
-    const change = this.#change(due, request).catch(() => void this.injected.splice(this.injected.indexOf(due), 1))
+    const change = this.#changeCluster(scheduledFault, request).catch(
+      () => void this.injected.splice(this.injected.indexOf(scheduledFault), 1)
+    )
     this.#changes.push(change)
     await waitAtMost(nodeClock, HOLD_MS_MAX, change)
   }
 
-  async #change({ fault }: ChaosFault, { group, transactionalId, topics, nodeId }: LoggedRequest): Promise<void> {
+  async #changeCluster(
+    { fault }: ChaosFault,
+    { group, transactionalId, topics, nodeId }: LoggedRequest
+  ): Promise<void> {
     const { faults, rig } = this.#target
     if (fault === 'rebalance') return faults.rebalance(group ?? '')
     if (fault === 'moveCoordinator') {

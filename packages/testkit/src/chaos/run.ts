@@ -10,7 +10,7 @@ export interface ChaosTarget extends Controls {
   stop(): Promise<void>
 }
 
-/** Its members need no `this`, so they can be destructured. */
+/** The context passed to each run of a chaos test. Its members need no `this`, so they can be destructured. */
 export interface ChaosRun {
   /** The seed of this run, for the test's own random data. */
   readonly seed: number
@@ -62,27 +62,27 @@ async function runOn<Target extends ChaosTarget>(
   { injector, interrupted }: { readonly injector: Injector; readonly interrupted: PromiseWithResolvers<never> }
 ): Promise<Outcome> {
   const { seed, timeoutMs } = plan
-  const ended = new AbortController()
+  const runController = new AbortController()
   const cleanups: (() => unknown)[] = []
   const errors: unknown[] = []
-  const step = (what: string, work: () => unknown): Promise<unknown> =>
-    withTimeout(work, what, timeoutMs).catch(error => errors.push(error))
+  const step = (stepName: string, work: () => unknown): Promise<unknown> =>
+    withTimeout(work, stepName, timeoutMs).catch(error => errors.push(error))
   let isCleaned = false
   const defer = (cleanup: () => unknown): void => {
     // A test that has timed out may still be creating clients.
     if (isCleaned) void step('the cleanup', cleanup)
     else cleanups.push(cleanup)
   }
-  plan.signal?.addEventListener('abort', interrupted.reject, { signal: ended.signal })
+  plan.signal?.addEventListener('abort', interrupted.reject, { signal: runController.signal })
   const onCrash = (restart: () => unknown): void => {
     injector.restart = restart
   }
-  const run: ChaosRun = { seed, signal: ended.signal, defer, onCrash }
+  const run: ChaosRun = { seed, signal: runController.signal, defer, onCrash }
   await step('the run', () => {
     plan.signal?.throwIfAborted()
     return Promise.race([interrupted.promise, (async () => plan.test(target, run))()])
   })
-  ended.abort()
+  runController.abort()
   await step('the crash hook', () => injector.stop())
   for (let cleanup = cleanups.pop(); cleanup !== undefined; cleanup = cleanups.pop()) await step('the cleanup', cleanup)
   isCleaned = true
@@ -91,9 +91,9 @@ async function runOn<Target extends ChaosTarget>(
   return { injected: [...injector.injected], failure }
 }
 
-async function withTimeout(work: () => unknown, what: string, timeoutMs: number): Promise<void> {
+async function withTimeout(work: () => unknown, stepName: string, timeoutMs: number): Promise<void> {
   const { promise, reject } = Promise.withResolvers<never>()
-  const timer = nodeClock.after(timeoutMs, () => reject(new RunTimeout(`${what} timed out after ${timeoutMs} ms`)))
+  const timer = nodeClock.after(timeoutMs, () => reject(new RunTimeout(`${stepName} timed out after ${timeoutMs} ms`)))
   try {
     await Promise.race([promise, work()])
   } finally {

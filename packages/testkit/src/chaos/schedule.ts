@@ -51,11 +51,11 @@ export type ChaosFault = { readonly api: ChaosApi; readonly nth: number } & (
 /** Fewer than the five retries of KafkaJS, the lowest default among the clients. */
 export const FAULTS_PER_API_MAX = 3
 const DELAY_MS_MAX = 300
-/** How far into a test the faults of a frequent API reach, in requests. The small values suit short tests. */
+/** The choices for the highest request number at which a frequent API gets a fault. Small values suit short tests. */
 const HORIZONS = [8, 32, 32, 256]
 const RARE_HORIZON = 6
 
-/** Depends on the seed only. A fault that the run does not reach, or that does not apply to it, is skipped. */
+/** Generates a schedule from the seed alone. A run skips faults that it does not reach, or that do not apply. */
 export function scheduleOf(seed: number): ChaosFault[] {
   const prng = new SeededPrng(seed)
   const horizon = prng.pick(HORIZONS)
@@ -84,12 +84,12 @@ function faultAt(api: ChaosApi, nth: number, prng: SeededPrng): ChaosFault {
 
 /** Throws for a fault that could not be injected, so that an edited schedule cannot pass by a typo. */
 export function checkSchedule(schedule: readonly ChaosFault[]): void {
-  const taken = new Set<string>()
+  const usedRequests = new Set<string>()
   for (const entry of schedule) {
     const request = `${entry.api} ${entry.nth}`
-    const problem = taken.has(request) ? 'another fault has the same api and nth' : problemOf(entry)
+    const problem = usedRequests.has(request) ? 'another fault has the same api and nth' : problemOf(entry)
     if (problem !== null) throw new TypeError(`invalid fault ${printFault(entry)}: ${problem}`)
-    taken.add(request)
+    usedRequests.add(request)
   }
 }
 
@@ -98,18 +98,18 @@ function problemOf(entry: ChaosFault): string | null {
   if (!Object.hasOwn(TARGETS, api)) return `api must be one of ${Object.keys(TARGETS).join(', ')}`
   if (!Number.isSafeInteger(nth) || nth < 1) return 'nth must be a positive integer'
   if (!kindsOf(api).includes(entry.fault)) return `fault must be one of ${kindsOf(api).join(', ')}`
-  const known = ['api', 'nth', 'fault']
+  const knownFields = ['api', 'nth', 'fault']
   if (entry.fault === 'error') {
     const errors: readonly string[] = TARGETS[api].errors
     if (!errors.includes(entry.error)) return `error must be one of ${errors.join(', ')}`
-    known.push('error')
+    knownFields.push('error')
   }
   if (entry.fault === 'delay' || entry.fault === 'throttle') {
     if (!Number.isSafeInteger(entry.ms) || entry.ms < 1) return 'ms must be a positive integer'
-    known.push('ms')
+    knownFields.push('ms')
   }
-  const unknown = Object.keys(entry).find(key => !known.includes(key))
-  return unknown === undefined ? null : `unknown field ${unknown}`
+  const unknownField = Object.keys(entry).find(key => !knownFields.includes(key))
+  return unknownField === undefined ? null : `unknown field ${unknownField}`
 }
 
 /** Formats a fault as a JavaScript literal. */

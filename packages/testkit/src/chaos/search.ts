@@ -14,7 +14,7 @@ export interface Search {
   readonly seed: number
   readonly runs: number
   readonly shrinkMs: number
-  /** Replaces the generated schedules, and is not shrunk. */
+  /** A fixed schedule, which replaces the generated schedules and is not shrunk. */
   readonly schedule: readonly ChaosFault[] | undefined
   readonly clock: Clock
   run(seed: number, schedule: readonly ChaosFault[]): Promise<Outcome>
@@ -22,26 +22,26 @@ export interface Search {
 
 /** Returns the faults of all runs if they pass, and throws a ChaosError otherwise. */
 export async function search(plan: Search): Promise<ChaosFault[]> {
-  const all: ChaosFault[] = []
+  const injectedFaults: ChaosFault[] = []
   for (let index = 0; index < plan.runs; index++) {
     const seed = (plan.seed + index) >>> 0
     const { injected, failure } = await plan.run(seed, plan.schedule ?? scheduleOf(seed))
     if (failure !== null) throw await explain(plan, { seed, injected, failure })
-    all.push(...injected)
+    injectedFaults.push(...injected)
   }
-  return all
+  return injectedFaults
 }
 
 async function explain(
   { run, clock, shrinkMs, schedule }: Search,
-  first: { readonly seed: number; readonly failure: NonNullable<Outcome['failure']> } & Pick<Outcome, 'injected'>
+  failedRun: { readonly seed: number; readonly failure: NonNullable<Outcome['failure']> } & Pick<Outcome, 'injected'>
 ): Promise<ChaosError> {
-  const { seed, injected, failure } = first
-  const found = { seed, injected: injected.length, faults: injected, isReproduced: false, cause: failure.error }
-  if (schedule !== undefined || injected.length === 0) return new ChaosError({ ...found, shrinking: 'replay' })
+  const { seed, injected, failure } = failedRun
+  const report = { seed, injected: injected.length, faults: injected, isReproduced: false, cause: failure.error }
+  if (schedule !== undefined || injected.length === 0) return new ChaosError({ ...report, shrinking: 'replay' })
   const deadlineMs = clock.monotonicMs() + shrinkMs
   const baseline = (await run(seed, [])).failure
-  if (baseline !== null) return new ChaosError({ ...found, faults: [], shrinking: 'complete', cause: baseline.error })
+  if (baseline !== null) return new ChaosError({ ...report, faults: [], shrinking: 'complete', cause: baseline.error })
   let isReproduced = false
   const attempt = async (faults: readonly ChaosFault[]): Promise<Outcome['injected'] | null> => {
     const outcome = await run(seed, faults)
@@ -54,7 +54,7 @@ async function explain(
   const { faults, isMinimal } = await shrink(injected, { attempt, hasBudget })
   const isUnconfirmed = !isReproduced && hasBudget() && (await attempt(faults)) === null
   return new ChaosError({
-    ...found,
+    ...report,
     faults,
     shrinking: isMinimal ? 'complete' : 'incomplete',
     isReproduced: !isUnconfirmed

@@ -21,20 +21,20 @@ const PASSES_TO_KEEP = 3
  * failed, so a flaky failure can make the result longer, but never one that was not seen to fail.
  */
 export async function shrink<T>(
-  failing: readonly T[],
+  failingFaults: readonly T[],
   { attempt, hasBudget }: ShrinkOptions<T>
 ): Promise<ShrinkResult<T>> {
-  let faults = failing
+  let faults = failingFaults
   let size = Math.ceil(faults.length / 2)
   let passes = 0
   while (faults.length > 0 && passes < PASSES_TO_KEEP) {
-    const before = faults.length
-    // From the end, because removing a fault also removes its retries, which renumbers the later requests.
-    for (let end = before; end > 0; end = Math.min(end - size, faults.length)) {
+    const initialCount = faults.length
+    // Work backwards, because removing a fault also removes its retries, which renumbers the later requests.
+    for (let end = initialCount; end > 0; end = Math.min(end - size, faults.length)) {
       if (!hasBudget()) return { faults, isMinimal: false }
       faults = (await attempt([...faults.slice(0, Math.max(end - size, 0)), ...faults.slice(end)])) ?? faults
     }
-    passes = size === 1 && faults.length === before ? passes + 1 : 0
+    passes = size === 1 && faults.length === initialCount ? passes + 1 : 0
     size = Math.ceil(Math.min(size, faults.length) / 2)
   }
   return { faults, isMinimal: true }

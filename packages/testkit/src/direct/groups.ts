@@ -34,8 +34,8 @@ export async function waitForLag(
   checkArgument('waitForLag: the group', group, NAME)
   checkFields('waitForLag', options, LAG_OPTIONS)
   const { max = 0, topics, timeoutMs = WAIT_TIMEOUT_MS } = options
-  const expected = `expected group ${group} to reach a lag of ${max === 0 ? 0 : `at most ${max}`}`
-  await poll(expected, timeoutMs, () => observeLag(rig, group, max, topics).catch(errorAsObservation))
+  const expectation = `expected group ${group} to reach a lag of ${max === 0 ? 0 : `at most ${max}`}`
+  await poll(expectation, timeoutMs, () => observeLag(rig, group, max, topics).catch(errorAsObservation))
 }
 
 async function observeLag(
@@ -47,8 +47,8 @@ async function observeLag(
   const agent = await currentAgent(rig)
   const state = await agent.groupState(group)
   if (state === null) return observeQueue(await agent.queueBacklogs(group), max, topicFilter)
-  const assigned = state.members.flatMap(member => [...member.assigned.keys()])
-  const topics = [...new Set(topicFilter ?? [...assigned, ...state.offsets.map(({ topic }) => topic)])].sort()
+  const assignedTopics = state.members.flatMap(member => [...member.assigned.keys()])
+  const topics = [...new Set(topicFilter ?? [...assignedTopics, ...state.offsets.map(({ topic }) => topic)])].sort()
   if (topics.length === 0) return { seen: `it has no assignment and no committed offset\n${describeMembers(state)}` }
   const lags = await agent.partitionLags(group, topics, state.offsets)
   const total = lags.reduce((sum, lag) => sum + recordsBehind(lag), 0)
@@ -56,49 +56,50 @@ async function observeLag(
   const areTopicsKnown = topicFilter !== undefined || state.state === 'Stable' || state.state === 'Empty'
   if (total <= max && areTopicsKnown) return { value: null }
   const summary = Number.isNaN(total) ? 'unknown' : `${total}${areTopicsKnown ? '' : ' during a rebalance'}`
-  const behind = lags.filter(lag => recordsBehind(lag) !== 0)
-  const lines = behind.slice(0, PARTITIONS_SHOWN).map(describePartition)
-  if (behind.length > lines.length) lines.push(`  and ${behind.length - lines.length} more partitions`)
+  const laggingPartitions = lags.filter(lag => recordsBehind(lag) !== 0)
+  const lines = laggingPartitions.slice(0, PARTITIONS_SHOWN).map(describePartition)
+  if (laggingPartitions.length > lines.length)
+    lines.push(`  and ${laggingPartitions.length - lines.length} more partitions`)
   return { seen: [`its lag is ${summary}`, ...lines, describeMembers(state)].join('\n') }
 }
 
 function observeQueue(
-  all: readonly QueueBacklog[] | null,
+  backlogs: readonly QueueBacklog[] | null,
   max: number,
   topicFilter: readonly string[] | undefined
 ): Observation<null> {
-  if (all === null) return { seen: 'the group does not exist' }
-  const missing = topicFilter?.find(name => !all.some(({ topic }) => topic === name))
-  if (missing !== undefined || all.length === 0)
-    return { seen: `the share group does not consume ${missing ?? 'any topic'} yet` }
-  const behind = all.filter(({ topic, jobs }) => jobs !== 0 && topicFilter?.includes(topic) !== false)
-  const total = behind.reduce((sum, { jobs }) => sum + (jobs ?? Number.NaN), 0)
+  if (backlogs === null) return { seen: 'the group does not exist' }
+  const missingTopic = topicFilter?.find(name => !backlogs.some(({ topic }) => topic === name))
+  if (missingTopic !== undefined || backlogs.length === 0)
+    return { seen: `the share group does not consume ${missingTopic ?? 'any topic'} yet` }
+  const laggingPartitions = backlogs.filter(({ topic, jobs }) => jobs !== 0 && topicFilter?.includes(topic) !== false)
+  const total = laggingPartitions.reduce((sum, { jobs }) => sum + (jobs ?? Number.NaN), 0)
   if (total <= max) return { value: null }
-  const lines = behind
+  const lines = laggingPartitions
     .slice(0, PARTITIONS_SHOWN)
     .map(({ topic, partition, jobs }) => `  ${topic}-${partition}: ${jobs ?? 'an unknown number of'} unfinished jobs`)
   return { seen: [`its lag is ${Number.isNaN(total) ? 'unknown' : total}`, ...lines].join('\n') }
 }
 
-/** NaN: unknown. An offset beyond the log end is out of range, and says nothing about what was consumed. */
+/** A partition's lag, or NaN if the leader is unavailable or the committed offset is beyond the log end. */
 function recordsBehind({ committedOffset, backlog }: PartitionLag): number {
   return backlog === null || (committedOffset ?? 0) > backlog.endOffset ? Number.NaN : backlog.records
 }
 
 function describePartition(lag: PartitionLag): string {
   const { topic, partition, committedOffset, backlog } = lag
-  const committed = committedOffset === null ? 'no committed offset' : `committed offset ${committedOffset}`
-  if (backlog === null) return `  ${topic}-${partition}: lag unknown, the leader is unavailable (${committed})`
+  const commitText = committedOffset === null ? 'no committed offset' : `committed offset ${committedOffset}`
+  if (backlog === null) return `  ${topic}-${partition}: lag unknown, the leader is unavailable (${commitText})`
   const end = `end offset ${backlog.endOffset}`
-  if (Number.isNaN(recordsBehind(lag))) return `  ${topic}-${partition}: lag unknown, ${committed} is beyond ${end}`
-  const open = lag.hasOpenTransaction ? ', a transaction is open' : ''
-  return `  ${topic}-${partition}: lag ${backlog.records} (${committed}, ${end}${open})`
+  if (Number.isNaN(recordsBehind(lag))) return `  ${topic}-${partition}: lag unknown, ${commitText} is beyond ${end}`
+  const transactionNote = lag.hasOpenTransaction ? ', a transaction is open' : ''
+  return `  ${topic}-${partition}: lag ${backlog.records} (${commitText}, ${end}${transactionNote})`
 }
 
 function describeMembers({ state, members }: GroupState): string {
-  const described = members.map(({ clientId, assigned }) => {
+  const memberTexts = members.map(({ clientId, assigned }) => {
     const partitions = [...assigned].flatMap(([topic, indexes]) => indexes.map(index => `${topic}-${index}`))
     return `${clientId} (${partitions.join(', ') || 'no partitions'})`
   })
-  return `  state ${state}, ${described.length === 0 ? 'no members' : `members: ${described.join(', ')}`}`
+  return `  state ${state}, ${memberTexts.length === 0 ? 'no members' : `members: ${memberTexts.join(', ')}`}`
 }

@@ -6,7 +6,7 @@ import type { AgentCommands } from '../agent/agent.ts'
 import type { Rig } from '../rig/rig.ts'
 
 export const WAIT_TIMEOUT_MS = 4_000
-/** For calls without a timeout option: longer than the failover of a broker that hangs. */
+/** The timeout of calls without a timeout option. It is longer than the failover of a hung broker. */
 export const FAILOVER_MS = 12_000
 const POLL_MS = 10
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -72,6 +72,6 @@ export function errorAsObservation(error: Error): { readonly seen: string } {
  * metadata quorum it is any agent, because partition leaders may still serve.
  */
 export async function currentAgent(rig: Rig): Promise<AgentCommands> {
-  const confirmed = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
-  return Promise.any(confirmed).catch(() => rig.anyAgent)
+  const confirmations = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
+  return Promise.any(confirmations).catch(() => rig.anyAgent)
 }

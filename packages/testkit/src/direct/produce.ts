@@ -22,7 +22,7 @@ const FIELDS: Readonly<Record<keyof RecordToProduce, Rule>> = {
   timestamp: [value => COUNT[0](types.isDate(value) ? value.getTime() : value), 'a Date or milliseconds since 1970']
 }
 
-/** Nothing is written unless every record can be encoded. */
+/** Encodes and appends records. Nothing is written unless every record can be encoded. */
 export async function produce(
   rig: Rig,
   topic: string,
@@ -34,18 +34,18 @@ export async function produce(
   const encodedField = (field: 'key' | 'value'): Promise<(Uint8Array | null)[]> =>
     encodeAll(agent, { topic, field }, records)
   const [keys, values] = await Promise.all([encodedField('key'), encodedField('value')])
-  const encoded = records.map(
-    ({ headers = {}, partition, timestamp }, at): NewRecord => ({
-      key: keys[at],
-      value: values[at],
-      headers: Object.entries(headers).flatMap(([key, all]) =>
-        [all].flat().map(value => ({ key, value: typeof value === 'string' ? Buffer.from(value) : value }))
+  const encodedRecords = records.map(
+    ({ headers = {}, partition, timestamp }, index): NewRecord => ({
+      key: keys[index],
+      value: values[index],
+      headers: Object.entries(headers).flatMap(([key, headerValues]) =>
+        [headerValues].flat().map(value => ({ key, value: typeof value === 'string' ? Buffer.from(value) : value }))
       ),
       partition,
       timestamp: timestamp === undefined ? undefined : Number(timestamp)
     })
   )
-  return agent.appendRecords(topic, encoded)
+  return agent.appendRecords(topic, encodedRecords)
 }
 
 function checkedRecord(record: unknown): RecordToProduce {
@@ -63,16 +63,16 @@ async function encodeAll(
 ): Promise<(Uint8Array | null)[]> {
   const values = records.map(record => record[field] ?? null)
   if (values.every(isRaw)) return values
-  const encode = (await schemaEncoder(agent, `${topic}-${field}`)) ?? withoutSchema
-  return values.map((value, at) => {
+  const encode = (await schemaEncoder(agent, `${topic}-${field}`)) ?? encodeWithoutSchema
+  return values.map((value, index) => {
     try {
       return isRaw(value) ? value : encode(value)
     } catch (error) {
-      throw new TypeError(`produce: the ${field} of record ${at} ${(error as Error).message}`, { cause: error })
+      throw new TypeError(`produce: the ${field} of record ${index} ${(error as Error).message}`, { cause: error })
     }
   })
 }
 
-function withoutSchema(value: unknown): Buffer {
+function encodeWithoutSchema(value: unknown): Buffer {
   return Buffer.from(typeof value === 'string' ? value : toJson(value))
 }

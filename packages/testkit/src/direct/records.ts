@@ -43,12 +43,14 @@ export async function waitForRecords<Value>(
   checkFields('waitForRecords', options, { count: COUNT, timeoutMs: COUNT, ...OPTIONS })
   const { count = 1, timeoutMs = WAIT_TIMEOUT_MS, where } = options
   const reader = new TopicReader(rig, topic, options)
-  const expected = `expected ${count} ${where ? 'matching ' : ''}${count === 1 ? 'record' : 'records'} in ${topic}`
-  return poll(expected, timeoutMs, async () => {
+  const expectation = `expected ${count} ${where ? 'matching ' : ''}${count === 1 ? 'record' : 'records'} in ${topic}`
+  return poll(expectation, timeoutMs, async () => {
     const failure = await reader.readMore(ATTEMPT_TIMEOUT_MS).catch(errorAsObservation)
     if (failure !== undefined) return failure
-    const selected = reader.selected()
-    return selected.length >= count ? { value: selected } : { seen: reader.describe(selected.length) }
+    const selectedRecords = reader.selected()
+    return selectedRecords.length >= count
+      ? { value: selectedRecords }
+      : { seen: reader.describe(selectedRecords.length) }
   })
 }
 
@@ -58,7 +60,7 @@ class TopicReader<Value> {
   readonly #topic: string
   readonly #options: RecordsOptions<Value>
   readonly #schemas = new SchemaDecoder()
-  #last: Omit<TopicRecords, 'records'> | null = null
+  #lastRead: Omit<TopicRecords, 'records'> | null = null
   #records: TopicRecord<Value>[] = []
 
   constructor(rig: Rig, topic: string, options: RecordsOptions<Value>) {
@@ -71,15 +73,15 @@ class TopicReader<Value> {
     const { partition, isolation } = this.#options
     const agent = await currentAgent(this.#rig)
     const read = { topic: this.#topic, partition, isReadCommitted: isolation !== 'read_uncommitted', timeoutMs }
-    const { records: page, ...position } = await agent.readRecords({ ...read, after: this.#last })
-    const all = position.topicId === this.#last?.topicId ? [...this.#records] : []
+    const { records: page, ...position } = await agent.readRecords({ ...read, after: this.#lastRead })
+    const allRecords = position.topicId === this.#lastRead?.topicId ? [...this.#records] : []
     for (const record of page) {
       const key = await this.#decode(agent, record, 'key')
       const value = (await this.#decode(agent, record, 'value')) as Value
-      all.push({ ...record, key, value, headers: this.#decodeHeaders(record.headers) })
+      allRecords.push({ ...record, key, value, headers: this.#decodeHeaders(record.headers) })
     }
-    this.#records = all.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
-    this.#last = position
+    this.#records = allRecords.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
+    this.#lastRead = position
   }
 
   selected(): TopicRecord<Value>[] {
@@ -95,12 +97,12 @@ class TopicReader<Value> {
   describe(selectedCount: number): string {
     const count = this.#records.length
     const summary = [`found ${this.#options.where === undefined ? count : `${selectedCount} among ${count}`}`]
-    const unstablePartitions = this.#last?.unstablePartitions ?? []
+    const unstablePartitions = this.#lastRead?.unstablePartitions ?? []
     if (unstablePartitions.length > 0)
       summary.push(`an open transaction hides more in partition ${unstablePartitions.join(', ')}`)
     if (count > RECORDS_SHOWN) summary.push(`the latest ${RECORDS_SHOWN} are`)
-    const latest = this.#records.toSorted((a, b) => a.timestamp - b.timestamp).slice(-RECORDS_SHOWN)
-    const lines = latest.map(
+    const latestRecords = this.#records.toSorted((a, b) => a.timestamp - b.timestamp).slice(-RECORDS_SHOWN)
+    const lines = latestRecords.map(
       ({ partition, offset, key, value }) =>
         `  partition ${partition}, offset ${offset}: ${inspect(key === null ? { value } : { key, value }, ONE_LINE)}`
     )
@@ -116,8 +118,8 @@ class TopicReader<Value> {
     if (bytes === null || this.#options.as === 'buffer') return bytes
     if (this.#options.as === 'string') return bytes.toString()
     const header = record.headers.findLast(({ key }) => key === `__${field}_schema_id`)?.value ?? null
-    const decoded = await this.#schemas.decode(agent, bytes, header)
-    return decoded === undefined ? jsonOrText(bytes) : decoded
+    const decodedValue = await this.#schemas.decode(agent, bytes, header)
+    return decodedValue === undefined ? jsonOrText(bytes) : decodedValue
   }
 
   #decodeHeaders(headers: readonly RecordHeader[]): TopicRecord['headers'] {
@@ -125,7 +127,10 @@ class TopicReader<Value> {
       value === null || this.#options.as === 'buffer' ? value : textOrBytes(value)
     const byName = Map.groupBy(headers, ({ key }) => key)
     return Object.fromEntries(
-      Array.from(byName, ([name, all]) => [name, all.length === 1 ? decode(all[0] as RecordHeader) : all.map(decode)])
+      Array.from(byName, ([name, entries]) => [
+        name,
+        entries.length === 1 ? decode(entries[0] as RecordHeader) : entries.map(decode)
+      ])
     )
   }
 }

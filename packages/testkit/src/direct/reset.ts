@@ -1,4 +1,4 @@
-// `reset()`: returns the brokers of a rig to their state after the start, without a restart.
+// `reset()`: returns the test brokers to their initial state, without a restart.
 import { forgetSkippedTime } from '../advance-time.ts'
 import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
 import type { Rig } from '../rig/rig.ts'
@@ -7,36 +7,36 @@ import { currentAgent, errorAsObservation, FAILOVER_MS, poll } from './poll.ts'
 /** A broker that was fenced or restarted must rejoin, and its coordinators must load. */
 const RESET_TIMEOUT_MS = 30_000
 
-interface Start {
+interface InitialState {
   /** An error if `_schemas` could not be read, which fails a reset but not the start. */
   readonly baseline: Baseline | Error
   /** Restarts or resumes the brokers that are down. */
   readonly restartDownBrokers: () => Promise<void>
 }
 
-const starts = new WeakMap<Rig, Start>()
+const initialStates = new WeakMap<Rig, InitialState>()
 
-/** Call once, when the options of the start have taken effect. */
-export async function recordBaseline(rig: Rig, restartDownBrokers: Start['restartDownBrokers']): Promise<void> {
+/** Captures the state that `reset()` restores. Call it once, after the start options have been applied. */
+export async function recordBaseline(rig: Rig, restartDownBrokers: InitialState['restartDownBrokers']): Promise<void> {
   const agent = await currentAgent(rig)
   const baseline = await agent.baseline(rig.nodes.length > 1 ? FAILOVER_MS : 0).catch((error: Error) => error)
-  starts.set(rig, { baseline, restartDownBrokers })
+  initialStates.set(rig, { baseline, restartDownBrokers })
 }
 
 export async function reset(rig: Rig): Promise<void> {
-  const { baseline, restartDownBrokers } = starts.get(rig) as Start
+  const { baseline, restartDownBrokers } = initialStates.get(rig) as InitialState
   if (baseline instanceof Error) throw new Error(`the state after the start is unknown: ${baseline.message}`)
   // Clear the faults first, because a broker that is partitioned from the quorum cannot restart.
   await rig.faults.clear()
   await restartDownBrokers()
   await forgetSkippedTime(rig)
   await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
-    attempt(rig, baseline).then(value => ({ value }), errorAsObservation)
+    attemptReset(rig, baseline).then(value => ({ value }), errorAsObservation)
   )
   await rig.faults.clearRequests()
 }
 
-async function attempt(rig: Rig, baseline: Baseline): Promise<void> {
+async function attemptReset(rig: Rig, baseline: Baseline): Promise<void> {
   const { agents, anyAgent } = rig
   const catchUp = async (): Promise<void> => {
     const results = await Promise.all(agents.map(agent => agent.catchUp()))
@@ -54,6 +54,6 @@ async function attempt(rig: Rig, baseline: Baseline): Promise<void> {
 }
 
 function checkCleared(coordinator: string, counts: readonly ShardCount[]): void {
-  const cleared = counts.reduce((sum, count) => sum + count.cleared, 0)
-  if (counts.some(({ total }) => total !== cleared)) throw new Error(`a ${coordinator} coordinator is unavailable`)
+  const clearedCount = counts.reduce((sum, count) => sum + count.cleared, 0)
+  if (counts.some(({ total }) => total !== clearedCount)) throw new Error(`a ${coordinator} coordinator is unavailable`)
 }

@@ -14,32 +14,32 @@ const GUID_BYTES = 17
 /** The encoder for the latest version of a subject; null if there is none. */
 export async function schemaEncoder(registry: Registry, subject: string): Promise<((value: unknown) => Buffer) | null> {
   const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
-  const found = (await registry.getSchema(path)) as RegisteredSchema | null
-  if (found === null) return null
-  const codec = await codecOf(registry, found)
+  const registeredSchema = (await registry.getSchema(path)) as RegisteredSchema | null
+  if (registeredSchema === null) return null
+  const codec = await codecOf(registry, registeredSchema)
   const prefix = Buffer.alloc(ID_BYTES)
-  prefix.writeInt32BE(found.id, 1)
+  prefix.writeInt32BE(registeredSchema.id, 1)
   return value => {
     try {
-      return Buffer.concat([prefix, codec.encode(toJson(value, found.schemaType ?? 'AVRO'))])
+      return Buffer.concat([prefix, codec.encode(toJson(value, registeredSchema.schemaType ?? 'AVRO'))])
     } catch (error) {
-      const problem = `does not match version ${found.version} of ${subject}: ${(error as Error).message}`
+      const problem = `does not match version ${registeredSchema.version} of ${subject}: ${(error as Error).message}`
       throw new TypeError(`${problem}; a Buffer is written without a schema`, { cause: error })
     }
   }
 }
 
-/** Caches the schemas for one call. */
+/** Decodes keys and values, and caches their schemas for one `records` or `waitForRecords` call. */
 export class SchemaDecoder {
   readonly #codecs = new Map<string, RecordCodec | null>()
 
-  /** `header`: where newer serializers put the id. Undefined: no registered schema matches the bytes. */
+  /** Returns undefined if no registered schema matches. Newer serializers put the schema id in `header`. */
   async decode(registry: Registry, bytes: Buffer, header: Buffer | null): Promise<unknown> {
     const id = schemaIdIn(header ?? bytes)
     if (id === null) return undefined
     if (!this.#codecs.has(id.path)) {
-      const found = (await registry.getSchema(id.path, 'subject=')) as RegisteredSchema | null
-      this.#codecs.set(id.path, found === null ? null : await codecOf(registry, found))
+      const registeredSchema = (await registry.getSchema(id.path, 'subject=')) as RegisteredSchema | null
+      this.#codecs.set(id.path, registeredSchema === null ? null : await codecOf(registry, registeredSchema))
     }
     // In a header, Protobuf's message indexes follow the id.
     const payload = header === null ? bytes.subarray(id.length) : Buffer.concat([header.subarray(id.length), bytes])
@@ -60,15 +60,15 @@ function schemaIdIn(bytes: Buffer): { readonly path: string; readonly length: nu
   return { path: `/schemas/guids/${guid}`, length: GUID_BYTES }
 }
 
-async function codecOf(registry: Registry, found: RegisteredSchema): Promise<RecordCodec> {
+async function codecOf(registry: Registry, registeredSchema: RegisteredSchema): Promise<RecordCodec> {
   // Loaded on demand: the codecs are large, and most tests have no schema.
   const { recordCodec, writtenSchema } = await import('@streambus/schema-registry/codec')
-  const written = await writtenSchema(found, async path => {
+  const writerSchema = await writtenSchema(registeredSchema, async path => {
     const schema = await registry.getSchema(path, 'deleted=true')
     if (schema === null) throw new Error(`the referenced schema ${path} does not exist`)
     return schema as RegisteredSchema
   })
-  return recordCodec(written, { hasBareUnions: true, hasLogicalTypes: written.schemaType === 'PROTOBUF' })
+  return recordCodec(writerSchema, { hasBareUnions: true, hasLogicalTypes: writerSchema.schemaType === 'PROTOBUF' })
 }
 
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown }
@@ -88,8 +88,9 @@ export function toJson(root: unknown, schemaType = 'JSON'): string {
     if (typeof value === 'bigint') return rawJSON(String(value))
     if (isOpaque(value)) throw new TypeError(`contains ${kindOf(value)}, which has no JSON form`)
     if (schemaType === 'JSON') return value
-    const original = this[name]
-    if (types.isUint8Array(original)) return Buffer.from(original).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')
+    const originalValue = this[name]
+    if (types.isUint8Array(originalValue))
+      return Buffer.from(originalValue).toString(schemaType === 'AVRO' ? 'latin1' : 'base64')
     return typeof value === 'number' && !Number.isFinite(value) ? String(value) : value
   }) as string | undefined
   if (json === undefined) throw new TypeError(`is a ${typeof root}, which has no JSON form`)

@@ -9,7 +9,7 @@ export interface RecordToProduce {
    * one, a string is written as UTF-8 and other values as JSON. The same holds for `key`.
    */
   readonly value: unknown
-  /** A list repeats the header. */
+  /** The record headers. An array value writes one header per element. */
   readonly headers?: Readonly<Record<string, HeaderValue | readonly HeaderValue[]>> | undefined
   /** Default: by the key's murmur2 hash; records without a key go round-robin from partition 0. */
   readonly partition?: number | undefined
@@ -30,7 +30,7 @@ export interface TopicRecord<Value = unknown> extends ProducedRecord {
   readonly key: unknown
   /** Null for a tombstone. */
   readonly value: Value
-  /** Text, or bytes if it is binary. A repeated header is a list. */
+  /** The record headers, as text or, if binary, as bytes. The values of a repeated header form an array. */
   readonly headers: Readonly<Record<string, HeaderValue | readonly HeaderValue[]>>
 }
 
@@ -44,7 +44,7 @@ export interface RecordsOptions<Value = unknown> {
    * other text as a string and binary data as a Buffer. With 'buffer', header values are Buffers too.
    */
   readonly as?: 'auto' | 'string' | 'buffer'
-  /** Selects records. */
+  /** A filter: only records for which it returns true are included. */
   readonly where?: (record: TopicRecord<Value>) => boolean
 }
 
@@ -54,7 +54,7 @@ export interface WaitOptions {
 }
 
 export interface WaitForRecordsOptions<Value = unknown> extends RecordsOptions<Value>, WaitOptions {
-  /** The least number of records. Default: 1. */
+  /** The minimum number of records to wait for. Default: 1. */
   readonly count?: number
 }
 

@@ -8,7 +8,7 @@ import type { Rig } from '../rig/rig.ts'
 import { canReach } from './fault-state.ts'
 import type { FaultHandle } from './types.ts'
 
-const WAIT = { timeoutMs: 60_000, intervalMs: 10 }
+const POLL_OPTIONS = { timeoutMs: 60_000, intervalMs: 10 }
 
 interface Node extends BrokerState {
   readonly agent: AgentCommands
@@ -24,14 +24,14 @@ export class ClusterFaults {
   async rebalance(group: string): Promise<void> {
     const key = { type: 'groups', key: group } as const
     const action = `rebalance group ${group}`
-    const started = await this.#onCoordinator(action, key, agent => agent.startRebalance(group))
-    if (started === 'no-members') throw new Error(`cannot ${action}: it has no members`)
-    if (started === 'share') throw new Error(`cannot ${action}: a share group has no rebalances`)
-    if (started === 'classic') return
+    const rebalanceStart = await this.#onCoordinator(action, key, agent => agent.startRebalance(group))
+    if (rebalanceStart === 'no-members') throw new Error(`cannot ${action}: it has no members`)
+    if (rebalanceStart === 'share') throw new Error(`cannot ${action}: a share group has no rebalances`)
+    if (rebalanceStart === 'classic') return
     // A dead member never revokes its partitions, so limit how long the other members stay without an assignment.
-    const untilMs = nodeClock.monotonicMs() + WAIT.timeoutMs / 2
+    const untilMs = nodeClock.monotonicMs() + POLL_OPTIONS.timeoutMs / 2
     await this.#onCoordinator(action, key, async agent => {
-      const isDone = await agent.finishRebalance(group, started.epoch, nodeClock.monotonicMs() > untilMs)
+      const isDone = await agent.finishRebalance(group, rebalanceStart.epoch, nodeClock.monotonicMs() > untilMs)
       return isDone || new Pending('a member has not sent a heartbeat')
     })
   }
@@ -48,7 +48,7 @@ export class ClusterFaults {
 
   async moveCoordinator(key: CoordinatorKey): Promise<number> {
     const action = `move the coordinator of ${key.key}`
-    const { topic, partition } = await until(action, async () => {
+    const { topic, partition } = await retryAction(action, async () => {
       const [{ agent }] = await this.#quorumSide(action)
       return (await agent.coordinatorPartition(key)) ?? new Pending('its internal topic cannot be created')
     })
@@ -64,9 +64,9 @@ export class ClusterFaults {
     let isCleared = false
     return {
       async clear() {
-        const at = isCleared ? -1 : faults.state.fullDisks.indexOf(nodeIds)
+        const index = isCleared ? -1 : faults.state.fullDisks.indexOf(nodeIds)
         isCleared = true
-        if (at >= 0) await faults.change({ fullDisks: faults.state.fullDisks.toSpliced(at, 1) })
+        if (index >= 0) await faults.change({ fullDisks: faults.state.fullDisks.toSpliced(index, 1) })
       }
     }
   }
@@ -81,7 +81,7 @@ export class ClusterFaults {
       throw new Error(`cannot ${action}: no broker is left for the other side`)
     }
     await faults.change({ partitions: [...faults.state.partitions, side] })
-    await this.#settled(action)
+    await this.#waitForFencing(action)
     const remove = (): Promise<void> =>
       faults.change({ partitions: faults.state.partitions.filter(other => other !== side) })
     return { clear: () => this.heal(remove) }
@@ -91,17 +91,17 @@ export class ClusterFaults {
   async heal(change: () => Promise<void>): Promise<void> {
     const wasPartitioned = this.#rig.faults.state.partitions.length > 0
     await change()
-    if (wasPartitioned) await this.#settled('heal the partition')
+    if (wasPartitioned) await this.#waitForFencing('heal the partition')
   }
 
-  /** Waits until the brokers on the quorum's side are unfenced and those cut off are fenced. Needs a quorum to wait. */
-  #settled(action: string): Promise<true> {
-    return until(action, async () => {
+  /** Waits until the majority side is unfenced and unreachable brokers are fenced. Does not wait without a quorum. */
+  #waitForFencing(action: string): Promise<true> {
+    return retryAction(action, async () => {
       const side = this.#withQuorum(await this.#nodes())
       for (const { nodeId, brokers } of side) {
         for (const { nodeId: other, isFenced } of brokers) {
-          const isCutOff = !canReach(this.#rig.faults.state, nodeId, other)
-          if (isCutOff && !isFenced) return new Pending(`broker ${other} is not fenced`)
+          const isUnreachable = !canReach(this.#rig.faults.state, nodeId, other)
+          if (isUnreachable && !isFenced) return new Pending(`broker ${other} is not fenced`)
           if (isFenced && side.some(node => node.nodeId === other)) return new Pending(`broker ${other} is fenced`)
         }
       }
@@ -112,12 +112,12 @@ export class ClusterFaults {
   async #move(action: string, topic: string, partition: number): Promise<number> {
     const stateOn = ({ agent }: Node): Promise<PartitionState | null> => agent.partitionState(topic, partition)
     let formerLeader = -1
-    return until(action, async () => {
+    return retryAction(action, async () => {
       const nodes = await this.#quorumSide(action)
       if (nodes[0].brokers.length === 1) throw new Error(`cannot ${action}: there is only one broker; use startCluster`)
       const states = await Promise.all(nodes.map(node => stateOn(node).catch(() => null)))
-      const known = states.filter(state => state !== null)
-      const [state] = known.sort((a, b) => b.partitionEpoch - a.partitionEpoch)
+      const knownStates = states.filter(state => state !== null)
+      const [state] = knownStates.sort((a, b) => b.partitionEpoch - a.partitionEpoch)
       if (state === undefined) throw new Error(`cannot ${action}: the partition does not exist`)
       if (state.replicas.length === 1) throw new Error(`cannot ${action}: the partition has only one replica`)
       if (state.isReassigning) return new Pending('the partition is being reassigned')
@@ -125,19 +125,21 @@ export class ClusterFaults {
       if (formerLeader < 0) formerLeader = state.leader
       if (state.leader !== formerLeader) {
         const isKnown =
-          states.every(other => other?.leader === state.leader) && known.some(other => other.isLocalLeader)
+          states.every(other => other?.leader === state.leader) && knownStates.some(other => other.isLocalLeader)
         return isKnown ? state.leader : new Pending(`broker ${state.leader} has not taken over`)
       }
       // The replicas rotate, so repeated moves visit all of them.
-      const at = state.replicas.indexOf(formerLeader)
-      const others = [...state.replicas.slice(at + 1), ...state.replicas.slice(0, at)]
-      const running = others.filter(nodeId => nodes.some(node => node.nodeId === nodeId))
-      if (running.length === 0) throw new Error(`cannot ${action}: no other replica is running and reachable`)
-      const usable = running.filter(id => nodes[0].brokers.some(({ nodeId, isFull }) => nodeId === id && !isFull))
-      if (usable.length === 0) throw new Error(`cannot ${action}: the disks of the other replicas are full`)
-      const target = usable.find(nodeId => state.isr.includes(nodeId))
+      const index = state.replicas.indexOf(formerLeader)
+      const otherReplicas = [...state.replicas.slice(index + 1), ...state.replicas.slice(0, index)]
+      const runningReplicas = otherReplicas.filter(nodeId => nodes.some(node => node.nodeId === nodeId))
+      if (runningReplicas.length === 0) throw new Error(`cannot ${action}: no other replica is running and reachable`)
+      const eligibleReplicas = runningReplicas.filter(id =>
+        nodes[0].brokers.some(({ nodeId, isFull }) => nodeId === id && !isFull)
+      )
+      if (eligibleReplicas.length === 0) throw new Error(`cannot ${action}: the disks of the other replicas are full`)
+      const target = eligibleReplicas.find(nodeId => state.isr.includes(nodeId))
       if (target === undefined) return new Pending('no other replica is in the ISR')
-      const replicas = [target, ...others.filter(nodeId => nodeId !== target), formerLeader]
+      const replicas = [target, ...otherReplicas.filter(nodeId => nodeId !== target), formerLeader]
       return new Pending(await nodes[0].agent.electFirst(topic, partition, replicas).catch(String))
     })
   }
@@ -148,7 +150,7 @@ export class ClusterFaults {
     key: CoordinatorKey,
     run: (agent: AgentCommands) => Promise<T | Pending>
   ): Promise<T> {
-    return until(action, async () => {
+    return retryAction(action, async () => {
       const nodes = await this.#quorumSide(action)
       try {
         await nodes[0].agent.coordinatorPartition(key)
@@ -162,15 +164,15 @@ export class ClusterFaults {
 
   #checkNodeIds(action: string, nodeIds: readonly number[]): void {
     const { addresses } = this.#rig.faults.state
-    const unknown = nodeIds.find(nodeId => !addresses.has(nodeId))
-    if (unknown === undefined) return
-    const known = [...addresses.keys()].sort((a, b) => a - b).join(', ')
-    throw new Error(`cannot ${action}: there is no broker ${unknown}; the node ids are ${known}`)
+    const unknownId = nodeIds.find(nodeId => !addresses.has(nodeId))
+    if (unknownId === undefined) return
+    const knownIds = [...addresses.keys()].sort((a, b) => a - b).join(', ')
+    throw new Error(`cannot ${action}: there is no broker ${unknownId}; the node ids are ${knownIds}`)
   }
 
   async #nodes(): Promise<Node[]> {
-    const requested = this.#rig.agents.map(async agent => ({ ...(await agent.brokerState()), agent }))
-    return (await Promise.allSettled(requested)).flatMap(result =>
+    const stateRequests = this.#rig.agents.map(async agent => ({ ...(await agent.brokerState()), agent }))
+    return (await Promise.allSettled(stateRequests)).flatMap(result =>
       result.status === 'fulfilled' ? [result.value] : []
     )
   }
@@ -179,8 +181,10 @@ export class ClusterFaults {
   #withQuorum(nodes: readonly Node[]): Node[] {
     const { state } = this.#rig.faults
     return nodes.filter(({ nodeId, voters }) => {
-      const reached = nodes.filter(other => voters.includes(other.nodeId) && canReach(state, nodeId, other.nodeId))
-      return reached.length * 2 > voters.length
+      const reachableVoters = nodes.filter(
+        other => voters.includes(other.nodeId) && canReach(state, nodeId, other.nodeId)
+      )
+      return reachableVoters.length * 2 > voters.length
     })
   }
 
@@ -191,6 +195,6 @@ export class ClusterFaults {
   }
 }
 
-function until<T>(action: string, attempt: () => Promise<T | Pending>): Promise<T> {
-  return retryWhilePending(`cannot ${action} within`, WAIT, attempt)
+function retryAction<T>(action: string, attempt: () => Promise<T | Pending>): Promise<T> {
+  return retryWhilePending(`cannot ${action} within`, POLL_OPTIONS, attempt)
 }

@@ -21,13 +21,13 @@ export class FaultBoard {
   }
   readonly host: FaultHost = {
     claimFaults: async (ruleIds, request) => {
-      const claimed = this.#claim(ruleIds, request.topics)
+      const claimedRules = this.#claim(ruleIds, request.topics)
       const action = await this.#interceptor?.(request)
-      return action ? [...claimed, { ...action, id: ++this.#lastRuleId }] : claimed
+      return action ? [...claimedRules, { ...action, id: ++this.#lastRuleId }] : claimedRules
     },
     nextFaults: async ({ nodeId, address }, version) => {
       this.state.addresses.set(nodeId, address)
-      return version < this.state.version ? this.state : new Promise(resolve => this.#waiting.set(nodeId, resolve))
+      return version < this.state.version ? this.state : new Promise(resolve => this.#pendingPolls.set(nodeId, resolve))
     },
     requestLogStarted: async (nodeId, generation) => {
       if (generation === this.state.logGeneration) this.#startedLogs.push(nodeId)
@@ -35,10 +35,10 @@ export class FaultBoard {
   }
   readonly #agents: () => readonly AgentCommands[]
   /** The hit count and limit of each active rule, by rule id. */
-  readonly #tallies = new Map<number, { hits: number; readonly count: number }>()
+  readonly #hitCounters = new Map<number, { hits: number; readonly count: number }>()
   /** Each agent's pending long poll. The key is the node id, so that a restart releases the previous agent. */
-  readonly #waiting = new Map<number, (state: FaultState) => void>()
-  /** A node id for each run of a broker that has logged a request. */
+  readonly #pendingPolls = new Map<number, (state: FaultState) => void>()
+  /** The node ids of brokers that have logged a request. A restarted broker can appear once per start. */
   #startedLogs: number[] = []
   #lastRuleId = 0
   #interceptor: Interceptor | null = null
@@ -50,20 +50,20 @@ export class FaultBoard {
   /** Resolves when every running broker has applied the change. */
   async change(change: Partial<FaultState>): Promise<void> {
     Object.assign(this.state, change, { version: this.state.version + 1 })
-    const applied = this.#callAgents(agent => agent.setFaults(this.state))
-    for (const resolve of this.#waiting.values()) resolve(this.state)
-    this.#waiting.clear()
-    await applied
+    const updates = this.#callAgents(agent => agent.setFaults(this.state))
+    for (const resolve of this.#pendingPolls.values()) resolve(this.state)
+    this.#pendingPolls.clear()
+    await updates
   }
 
   async arm(rule: RequestFilter & RuleAction, count: number): Promise<RequestFaultHandle> {
     const id = ++this.#lastRuleId
-    const tally = { hits: 0, count }
-    this.#tallies.set(id, tally)
+    const hitCounter = { hits: 0, count }
+    this.#hitCounters.set(id, hitCounter)
     await this.change({ rules: [...this.state.rules, { ...rule, id }] })
     return {
       get hits() {
-        return tally.hits
+        return hitCounter.hits
       },
       clear: async () => {
         await this.#disarm(id)
@@ -80,21 +80,21 @@ export class FaultBoard {
 
   async clear(): Promise<void> {
     const lastRuleId = this.#lastRuleId
-    this.#tallies.clear()
+    this.#hitCounters.clear()
     await this.change({ rules: [], fullDisks: [], partitions: [] })
     await this.#callAgents(agent => agent.endDelays(lastRuleId, true))
   }
 
   async requests(filter: RequestFilter): Promise<RequestLog> {
     const logs = await this.#callAgents(agent => agent.requests(filter))
-    const missing = [...this.#startedLogs]
+    const missingNodeIds = [...this.#startedLogs]
     for (const { nodeId, isStarted } of logs) {
-      if (isStarted && missing.includes(nodeId)) missing.splice(missing.indexOf(nodeId), 1)
+      if (isStarted && missingNodeIds.includes(nodeId)) missingNodeIds.splice(missingNodeIds.indexOf(nodeId), 1)
     }
     const entries = logs.flatMap(log => log.entries).sort((a, b) => a.timestamp - b.timestamp)
     return Object.defineProperties(entries, {
       dropped: { value: logs.reduce((sum, { dropped }) => sum + dropped, 0) },
-      missingBrokers: { value: [...new Set(missing)].sort((a, b) => a - b) }
+      missingBrokers: { value: [...new Set(missingNodeIds)].sort((a, b) => a - b) }
     }) as RequestLog
   }
 
@@ -105,25 +105,25 @@ export class FaultBoard {
 
   /** A request gets at most one delay, one throttle and one failure per topic; the oldest fault goes first. */
   #claim(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
-    const claimed: Rule[] = []
+    const claimedRules: Rule[] = []
     const unaffectedTopics = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
     const isApplicable = ({ kind, topic }: Rule): boolean => {
-      if (kind === 'delay' || kind === 'throttle') return claimed.every(other => other.kind !== kind)
-      const isOpen = topic === undefined ? unaffectedTopics.size > 0 : unaffectedTopics.delete(topic)
-      if (isOpen && (topic === undefined || kind === 'disconnect')) unaffectedTopics.clear()
-      return isOpen
+      if (kind === 'delay' || kind === 'throttle') return claimedRules.every(other => other.kind !== kind)
+      const isUnaffected = topic === undefined ? unaffectedTopics.size > 0 : unaffectedTopics.delete(topic)
+      if (isUnaffected && (topic === undefined || kind === 'disconnect')) unaffectedTopics.clear()
+      return isUnaffected
     }
     for (const rule of this.state.rules) {
-      const tally = this.#tallies.get(rule.id)
-      if (tally === undefined || !ruleIds.includes(rule.id) || !isApplicable(rule)) continue
-      claimed.push(rule)
-      if (++tally.hits === tally.count) void this.#disarm(rule.id)
+      const hitCounter = this.#hitCounters.get(rule.id)
+      if (hitCounter === undefined || !ruleIds.includes(rule.id) || !isApplicable(rule)) continue
+      claimedRules.push(rule)
+      if (++hitCounter.hits === hitCounter.count) void this.#disarm(rule.id)
     }
-    return claimed
+    return claimedRules
   }
 
   #disarm(id: number): Promise<void> {
-    this.#tallies.delete(id)
+    this.#hitCounters.delete(id)
     return this.change({ rules: this.state.rules.filter(rule => rule.id !== id) })
   }
 

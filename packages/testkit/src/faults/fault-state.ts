@@ -13,7 +13,7 @@ export interface FaultState {
   /** Increases with every change. */
   version: number
   rules: readonly Rule[]
-  /** The test process decides on every request, also on one that matches no rule. */
+  /** Whether every request is passed to the test process for fault selection, even if it matches no rule. */
   isIntercepted: boolean
   /** The node ids of each `fillDisk`; null means all brokers. */
   fullDisks: readonly (readonly number[] | null)[]
@@ -30,7 +30,7 @@ export interface FaultHost {
   claimFaults(ruleIds: readonly number[], request: LoggedRequest): Promise<readonly Rule[]>
   /** Resolves once the state is newer than `version`. A paused or starting broker learns of changes this way. */
   nextFaults(broker: { readonly nodeId: number; readonly address: string }, version: number): Promise<FaultState>
-  /** The broker's request log has its first entry, so the log is incomplete without it. */
+  /** Reports that a broker has logged its first request, so that the combined log is incomplete without that broker. */
   requestLogStarted(nodeId: number, generation: number): Promise<void>
 }
 

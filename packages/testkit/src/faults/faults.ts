@@ -10,7 +10,7 @@ import type { RuleAction } from './fault-state.ts'
 import type { FaultScope, Faults, RequestFaultHandle, RequestFaultKind, RequestFilter, RequestLog } from './types.ts'
 
 const FILTER_FIELDS = ['api', 'topic', 'clientId']
-const OWN_FIELDS = { error: ['error'], delay: ['ms'], throttle: ['ms'], dropResponse: [], disconnect: [] }
+const FIELDS_BY_FAULT = { error: ['error'], delay: ['ms'], throttle: ['ms'], dropResponse: [], disconnect: [] }
 
 export function createFaults(rig: Rig): Faults {
   const cluster = new ClusterFaults(rig)
@@ -20,17 +20,21 @@ export function createFaults(rig: Rig): Faults {
     dropResponse: (fault = {}) => arm(rig, 'dropResponse', fault),
     disconnect: (fault = {}) => arm(rig, 'disconnect', fault),
     throttle: fault => arm(rig, 'throttle', fault),
-    rebalance: async group => cluster.rebalance(text('group', group)),
+    rebalance: async group => cluster.rebalance(checkedString('group', group)),
     moveLeader: async (topic, partition = 0) =>
-      cluster.moveLeader(text('topic', topic), checkedInteger('partition', partition, 0)),
+      cluster.moveLeader(checkedString('topic', topic), checkedInteger('partition', partition, 0)),
     async moveCoordinator(target) {
       checkFields('faults.moveCoordinator', target, ['group', 'transactionalId'])
       if (Object.keys(target).length !== 1)
         throw new TypeError('faults.moveCoordinator takes a group or a transactionalId')
-      if ('group' in target) return cluster.moveCoordinator({ type: 'groups', key: text('group', target.group) })
-      return cluster.moveCoordinator({ type: 'transactions', key: text('transactionalId', target.transactionalId) })
+      if ('group' in target)
+        return cluster.moveCoordinator({ type: 'groups', key: checkedString('group', target.group) })
+      return cluster.moveCoordinator({
+        type: 'transactions',
+        key: checkedString('transactionalId', target.transactionalId)
+      })
     },
-    fenceProducer: async transactionalId => cluster.fenceProducer(text('transactionalId', transactionalId)),
+    fenceProducer: async transactionalId => cluster.fenceProducer(checkedString('transactionalId', transactionalId)),
     fillDisk: async nodeIds => cluster.fillDisk(nodeIds === undefined ? null : nodeIdList(nodeIds)),
     partition: async nodeIds => cluster.partition(nodeIdList(nodeIds)),
     clear: () => cluster.heal(() => rig.faults.clear())
@@ -48,7 +52,7 @@ async function arm(
   kind: RequestFaultKind,
   fault: FaultScope & { readonly error?: string; readonly ms?: number }
 ): Promise<RequestFaultHandle> {
-  checkFields(`faults.${kind}`, fault, [...FILTER_FIELDS, 'count', ...OWN_FIELDS[kind]])
+  checkFields(`faults.${kind}`, fault, [...FILTER_FIELDS, 'count', ...FIELDS_BY_FAULT[kind]])
   checkFilter(fault)
   const { count, ...rule } = fault
   if (kind === 'delay' || kind === 'throttle') checkedInteger('ms', fault.ms, 1)
@@ -61,30 +65,30 @@ async function arm(
   return rig.faults.arm({ ...rule, kind } as RequestFilter & RuleAction, limit)
 }
 
-function checkFields(call: string, value: unknown, known: readonly string[]): void {
-  const fields = known.join(', ')
+function checkFields(call: string, value: unknown, knownFields: readonly string[]): void {
+  const fields = knownFields.join(', ')
   if (typeof value !== 'object' || value === null) throw new TypeError(`${call} takes an object with ${fields}`)
-  const unknown = Object.keys(value).find(name => !known.includes(name))
-  if (unknown !== undefined) throw new TypeError(`${call} has no option '${unknown}'; it takes ${fields}`)
+  const unknownField = Object.keys(value).find(name => !knownFields.includes(name))
+  if (unknownField !== undefined) throw new TypeError(`${call} has no option '${unknownField}'; it takes ${fields}`)
 }
 
 function checkFilter({ api, topic, clientId }: RequestFilter): void {
   if (api !== undefined) checkName('api', api, API_NAMES)
-  if (clientId !== undefined && clientId !== '') text('clientId', clientId)
+  if (clientId !== undefined && clientId !== '') checkedString('clientId', clientId)
   if (topic === undefined) return
-  text('topic', topic)
+  checkedString('topic', topic)
   if (api !== undefined && !namesTopics(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
 }
 
 function checkName(field: string, value: unknown, names: readonly string[]): void {
-  if (names.includes(text(field, value))) return
-  const letters = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '')
-  const suggestion = names.find(name => letters(name) === letters(value as string))
+  if (names.includes(checkedString(field, value))) return
+  const normalize = (name: string): string => name.toLowerCase().replaceAll(/[^a-z]/g, '')
+  const suggestion = names.find(name => normalize(name) === normalize(value as string))
   const advice = suggestion === undefined ? `use one of ${names.join(', ')}` : `did you mean '${suggestion}'?`
   throw new TypeError(`unknown ${field} ${inspect(value)}; ${advice}`)
 }
 
-function text(field: string, value: unknown): string {
+function checkedString(field: string, value: unknown): string {
   if (typeof value === 'string' && value !== '') return value
   throw new TypeError(`${field} must be a non-empty string, not ${inspect(value)}`)
 }

@@ -75,7 +75,7 @@ export interface LoggedRequest {
   readonly faults: readonly RequestFaultKind[]
 }
 
-/** Oldest first. The two extra properties are not enumerable, so the log compares like a plain array. */
+/** Client requests, oldest first. The extra properties are not enumerable, so the log compares like an array. */
 export interface RequestLog extends Array<LoggedRequest> {
   /** How many older requests, matching or not, were dropped because a broker's log was full. */
   readonly dropped: number

@@ -10,14 +10,14 @@ type Call = { readonly id: number; readonly name: string; readonly args: unknown
 type Reply = { readonly id: number; readonly result: unknown } | { readonly id: number; readonly error: unknown }
 type Functions = Record<string, (...args: unknown[]) => Promise<unknown>>
 
-/** Serves `local`, and returns the functions that the other process serves. They reject once it is gone. */
-export function openChannel<Remote extends object>(port: Port, local: object): Remote {
-  const pending = new Map<number, PromiseWithResolvers<unknown>>()
+/** Serves `handlers`, and returns proxies for the other process's functions. Calls reject once that process exits. */
+export function openChannel<Remote extends object>(port: Port, handlers: object): Remote {
+  const pendingCalls = new Map<number, PromiseWithResolvers<unknown>>()
   const send = (message: Call | Reply): Promise<void> =>
     new Promise((resolve, reject) => port.send?.(message, error => (error === null ? resolve() : reject(error))))
   const serve = async ({ id, name, args }: Call): Promise<void> => {
     try {
-      await send({ id, result: await (local as Functions)[name]?.(...args) })
+      await send({ id, result: await (handlers as Functions)[name]?.(...args) })
     } catch (error) {
       // A failure of this send means that the caller is gone.
       await send({ id, error }).catch(() => {})
@@ -25,21 +25,21 @@ export function openChannel<Remote extends object>(port: Port, local: object): R
   }
   port.on('message', (message: Call | Reply) => {
     if ('name' in message) return void serve(message)
-    if ('error' in message) pending.get(message.id)?.reject(message.error)
-    else pending.get(message.id)?.resolve(message.result)
+    if ('error' in message) pendingCalls.get(message.id)?.reject(message.error)
+    else pendingCalls.get(message.id)?.resolve(message.result)
   })
   port.once('disconnect', () => {
-    for (const { reject } of pending.values()) reject(new Error('the broker process has exited'))
+    for (const { reject } of pendingCalls.values()) reject(new Error('the broker process has exited'))
   })
   let lastId = 0
   const call = async (name: string, args: unknown[]): Promise<unknown> => {
     const id = ++lastId
     const reply = Promise.withResolvers<unknown>()
-    pending.set(id, reply)
+    pendingCalls.set(id, reply)
     send({ id, name, args }).catch(reply.reject)
-    return reply.promise.finally(() => pending.delete(id))
+    return reply.promise.finally(() => pendingCalls.delete(id))
   }
-  // Without `then`, so that the proxy can be the result of a promise.
+  // The proxy has no `then`, so that a promise can resolve to it without treating it as a thenable.
   const get = (_: object, name: string): unknown =>
     name === 'then' ? undefined : (...args: unknown[]) => call(name, args)
   return new Proxy({}, { get }) as Remote

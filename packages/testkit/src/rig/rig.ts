@@ -16,7 +16,7 @@ export class Rig {
   readonly state: AgentState = { faults: this.faults.state, timeSkips: [] }
   /** Resolves when the last call of `advanceTime` has ended. */
   advancing: Promise<void> = Promise.resolve()
-  /** What agents can call in the test process. */
+  /** The functions of the test process that agents can call. */
   readonly host: AgentHost = { ...this.faults.host, state: async () => this.state }
 
   /** The agents of the running brokers. */
@@ -24,7 +24,7 @@ export class Rig {
     return this.nodes.flatMap(({ agent }) => agent ?? [])
   }
 
-  /** Throws if no broker is running. */
+  /** The agent of any running broker. Throws if no broker is running. */
   get anyAgent(): AgentCommands {
     const [agent] = this.agents
     if (agent === undefined) throw new Error('no broker is running')

@@ -17,22 +17,22 @@ export interface NodeOptions {
 export interface BrokerNode extends RigNode {
   /** Null until the first start. */
   readonly addresses: Addresses | null
-  /** True for a paused broker, too. */
+  /** Whether the broker has started and not exited. A paused broker counts as running. */
   readonly isRunning: boolean
   /** The error that ended the last run. */
   readonly fatal: Error | null
   start(): Promise<void>
-  /** Only a process can be paused. */
+  /** Resumes a paused broker. Only a broker in a child process supports this. */
   resume?(): void
   /** Graceful shutdown. Does nothing if the broker is not running. */
   stop(): Promise<void>
-  /** Does nothing if the broker is not running. */
+  /** Stops the broker without a graceful shutdown. Does nothing if it is not running. */
   kill(): Promise<void>
 }
 
 export interface Urls {
   readonly kafka: readonly string[]
-  /** Empty without an admin port. */
+  /** The URL of the admin port, or an empty string if there is none. */
   readonly adminUrl: string
   readonly schemaRegistryUrl: string
 }

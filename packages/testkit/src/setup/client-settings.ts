@@ -1,6 +1,6 @@
-// Ready connection settings for the common Node clients.
+// Builds connection settings for the common Node Kafka clients.
 
-/** What `secure: true` has generated. The user is a super user, and an administrator on the admin port. */
+/** The credentials that `secure: true` generates. The user is a Kafka super user and an admin API administrator. */
 export interface Credentials {
   readonly username: string
   readonly password: string
@@ -12,7 +12,7 @@ export interface Credentials {
   readonly adminToken: string
 }
 
-/** One member per mechanism, as the clients' own types have. */
+/** SASL settings as a union with one member per mechanism, to match the client libraries' types. */
 type Sasl<Mechanism> = Mechanism extends string ? { mechanism: Mechanism; username: string; password: string } : never
 
 export interface ClientSettings {

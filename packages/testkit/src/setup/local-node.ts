@@ -25,7 +25,7 @@ export interface LocalOptions extends NodeOptions {
   readonly clock?: Clock | undefined
   readonly prng?: Prng | undefined
   readonly log?: Log | undefined
-  /** Temporary data needs no stored console history. */
+  /** Whether the data is temporary, in which case the console's history is not stored. */
   readonly isTemporary?: boolean
 }
 
@@ -44,13 +44,13 @@ export class LocalNode implements BrokerNode {
   fatal: DiskError | null = null
   readonly #options: LocalOptions
   #settings: Settings
-  /** Undefined: the real disk. */
+  /** The disk to use, or undefined for the real disk. */
   #disk: Disk | undefined
   #lastRun: Agent | null = null
   #isRunning = false
-  #starting: Promise<void> | null = null
+  #pendingStart: Promise<void> | null = null
   #cancelStart = new AbortController()
-  #ended: Promise<void> | null = null
+  #shutdown: Promise<void> | null = null
 
   constructor(options: LocalOptions) {
     this.#options = options
@@ -73,44 +73,44 @@ export class LocalNode implements BrokerNode {
   }
 
   async start(): Promise<void> {
-    if (this.#isRunning || this.#starting !== null) throw new Error('the broker is already running')
+    if (this.#isRunning || this.#pendingStart !== null) throw new Error('the broker is already running')
     this.#cancelStart = new AbortController()
-    this.#starting = this.#start(this.#cancelStart.signal)
-    await this.#starting.finally(() => {
-      this.#starting = null
+    this.#pendingStart = this.#start(this.#cancelStart.signal)
+    await this.#pendingStart.finally(() => {
+      this.#pendingStart = null
     })
   }
 
   stop(): Promise<void> {
-    return this.#end(true)
+    return this.#shutDown(true)
   }
 
   kill(): Promise<void> {
-    return this.#end(false)
+    return this.#shutDown(false)
   }
 
-  async #start(cancelled: AbortSignal): Promise<void> {
+  async #start(signal: AbortSignal): Promise<void> {
     // The caller of `stop` or `kill` has received this error.
-    await this.#ended?.catch(() => {})
+    await this.#shutdown?.catch(() => {})
     const { rig } = this.#options
-    const run = createAgent(await this.#brokerOptions(cancelled), rig.host, rig.state)
+    const run = createAgent(await this.#brokerOptions(signal), rig.host, rig.state)
     this.#lastRun = run
     this.fatal = null
-    this.addresses = await run.broker.start(cancelled)
+    this.addresses = await run.broker.start(signal)
     this.#settings = withBoundPorts(this.#settings, this.addresses)
-    this.#ended = null
+    this.#shutdown = null
     this.#isRunning = true
   }
 
-  async #end(isClean: boolean): Promise<void> {
+  async #shutDown(isClean: boolean): Promise<void> {
     // A broker without a quorum would never finish starting.
     this.#cancelStart.abort()
-    if (this.#starting !== null) await this.#starting.catch(() => {})
+    if (this.#pendingStart !== null) await this.#pendingStart.catch(() => {})
     if (this.#isRunning) {
       this.#isRunning = false
-      this.#ended = this.broker.stop({ isClean })
+      this.#shutdown = this.broker.stop({ isClean })
     }
-    await this.#ended
+    await this.#shutdown
   }
 
   async #brokerOptions(cancelled: AbortSignal): Promise<BrokerOptions> {

@@ -8,15 +8,16 @@ const LEVELS: readonly Level[] = ['debug', 'info', 'warn', 'error', 'fatal']
 
 /** @internal */
 export function checkLogger(logger: Logger): void {
-  const missing = LEVELS.filter(level => typeof logger[level] !== 'function')
-  if (missing.length > 0) throw new TypeError(`logger must be a pino logger: it has no method ${missing.join(', ')}`)
+  const missingMethods = LEVELS.filter(level => typeof logger[level] !== 'function')
+  if (missingMethods.length > 0)
+    throw new TypeError(`logger must be a pino logger: it has no method ${missingMethods.join(', ')}`)
 }
 
 /** @internal */
 export function levelOf({ level }: Logger): Level {
   if (level === 'trace') return 'debug'
   if (level === 'silent') return 'fatal'
-  return LEVELS.find(each => each === level) ?? 'info'
+  return LEVELS.find(candidate => candidate === level) ?? 'info'
 }
 
 /** @internal A line that is not the broker's JSON, such as a warning of Node, is logged as a warning. */
@@ -48,8 +49,8 @@ function parse(text: string): Line {
   return { level: 'warn', message: text.trimEnd() }
 }
 
-function errorOf(serialized: object): unknown {
-  if (typeof serialized !== 'object') return serialized
-  const { type, ...rest } = serialized as { readonly type?: string }
+function errorOf(serializedError: object): unknown {
+  if (typeof serializedError !== 'object') return serializedError
+  const { type, ...rest } = serializedError as { readonly type?: string }
   return Object.assign(new Error(), { name: type ?? 'Error' }, rest)
 }

@@ -14,7 +14,7 @@ export interface SetupOptions {
   readonly apply?: string
   /** Keeps all data in memory. */
   readonly memory?: boolean
-  /** Kept on `stop`. Default: a temporary directory, removed on `stop` or when this process exits. */
+  /** The data directory, which `stop` keeps. Default: a temporary directory, removed on `stop` or process exit. */
   readonly dataDir?: string
   /**
    * Your service's prom-client registry, which receives the `streambus_*` metrics until `stop` or `kill`. Process
@@ -29,7 +29,7 @@ export interface SetupOptions {
   readonly onFatal?: (error: Error) => void
 }
 
-const KINDS: Readonly<Record<keyof SetupOptions, OptionKind>> = {
+const OPTION_KINDS: Readonly<Record<keyof SetupOptions, OptionKind>> = {
   topics: 'any',
   config: 'object',
   apply: 'string',
@@ -41,9 +41,13 @@ const KINDS: Readonly<Record<keyof SetupOptions, OptionKind>> = {
   onFatal: 'function'
 }
 
-/** @internal `own`: the options that only this starter has. */
-export function checkSetupOptions(starter: string, options: SetupOptions, own: Record<string, OptionKind>): void {
-  checkOptions(starter, options, { ...KINDS, ...own })
+/** @internal Validates the common options, and the caller-specific options in `extraKinds`. */
+export function checkSetupOptions(
+  starter: string,
+  options: SetupOptions,
+  extraKinds: Record<string, OptionKind>
+): void {
+  checkOptions(starter, options, { ...OPTION_KINDS, ...extraKinds })
   const { topics = [], config = {}, dataDir, logger } = options
   topicEntries(topics)
   if (logger !== undefined) checkLogger(logger)
@@ -54,7 +58,7 @@ export function checkSetupOptions(starter: string, options: SetupOptions, own: R
   }
 }
 
-/** @internal `startBroker` only warns, for compatibility. */
+/** @internal Throws if both `memory` and `dataDir` are set. `startBroker` only warns instead, for compatibility. */
 export function rejectMemoryWithDataDir({ memory, dataDir }: SetupOptions): void {
   if (memory !== true || dataDir === undefined) return
   throw new TypeError('memory and dataDir are mutually exclusive: data in memory cannot be kept')

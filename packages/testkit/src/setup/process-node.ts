@@ -18,7 +18,7 @@ import { type Settings, withBoundPorts } from './settings.ts'
 const MAIN = fileURLToPath(new URL('../agent/child-main.js', import.meta.url))
 const READY_MS_MAX = 120_000
 const STOP_MS_MAX = 20_000
-/** A process that the launcher has started may keep the output pipes open. */
+/** How long to wait for output after an exit. A child of the launcher command may keep the pipes open. */
 const OUTPUT_MS_MAX = 1_000
 const OUTPUT_CHARACTERS_MAX = 64 * 1024
 const READY_LINE = 'streambus ready'
@@ -52,18 +52,18 @@ export class ProcessNode implements BrokerNode {
   }
 
   get isPaused(): boolean {
-    return this.isRunning && this.#current.isPaused
+    return this.isRunning && this.#currentRun.isPaused
   }
 
   get agent(): AgentCommands | null {
-    return this.isRunning && !this.isPaused && this.#current.state === 'ready' ? this.#current.commands : null
+    return this.isRunning && !this.isPaused && this.#currentRun.state === 'ready' ? this.#currentRun.commands : null
   }
 
   get pid(): number {
-    return this.#current.child.pid as number
+    return this.#currentRun.child.pid as number
   }
 
-  get #current(): Run {
+  get #currentRun(): Run {
     if (this.#run === null || !this.isRunning) throw new Error('the broker is not running')
     return this.#run
   }
@@ -100,12 +100,12 @@ export class ProcessNode implements BrokerNode {
   pause(): void {
     if (process.platform === 'win32') throw new Error('a broker cannot be paused on Windows, which has no SIGSTOP')
     process.kill(this.pid, 'SIGSTOP')
-    this.#current.isPaused = true
+    this.#currentRun.isPaused = true
   }
 
   resume(): void {
     if (process.platform !== 'win32') process.kill(this.pid, 'SIGCONT')
-    this.#current.isPaused = false
+    this.#currentRun.isPaused = false
   }
 
   /** Throws with the exit status and the output if the process has exited. */
@@ -118,8 +118,8 @@ export class ProcessNode implements BrokerNode {
 
   async kill(): Promise<void> {
     if (this.isRunning) {
-      this.#current.state = 'stopping'
-      this.#current.child.kill('SIGKILL')
+      this.#currentRun.state = 'stopping'
+      this.#currentRun.child.kill('SIGKILL')
     }
     await this.#run?.exited
   }
@@ -134,7 +134,7 @@ export class ProcessNode implements BrokerNode {
 
   /** Graceful shutdown. Resolves with the exit code; null if the process had to be killed. */
   async terminate(): Promise<number | null> {
-    const run = this.#current
+    const run = this.#currentRun
     if (run.isPaused) this.resume()
     // A second request would make the broker exit at once.
     if (run.state !== 'stopping') {
@@ -142,8 +142,8 @@ export class ProcessNode implements BrokerNode {
       else run.child.kill('SIGTERM')
     }
     run.state = 'stopping'
-    const killer = nodeClock.after(STOP_MS_MAX, () => run.child.kill('SIGKILL'))
-    return run.exited.finally(() => killer.cancel())
+    const killTimer = nodeClock.after(STOP_MS_MAX, () => run.child.kill('SIGKILL'))
+    return run.exited.finally(() => killTimer.cancel())
   }
 
   #spawn(): ChildProcess {
@@ -168,7 +168,7 @@ export class ProcessNode implements BrokerNode {
     return child
   }
 
-  /** A signal from outside is no error of the broker, and exit code 0 means that it has left its cluster. */
+  /** Reports a crash. External signals do not count, nor does exit code 0, which means the broker left its cluster. */
   #onExit({ state, child }: Run, code: number | null): void {
     const hasCrashed = code === null ? /ABRT|SEGV|BUS|ILL|TRAP/.test(child.signalCode ?? '') : code !== 0
     if (state !== 'ready' || !hasCrashed) return
@@ -181,8 +181,8 @@ export class ProcessNode implements BrokerNode {
 function exitOf(child: ChildProcess): Promise<number | null> {
   return new Promise(resolve => {
     child.once('close', resolve).once('exit', code => {
-      const late = nodeClock.after(OUTPUT_MS_MAX, () => resolve(code))
-      child.once('close', () => late.cancel())
+      const timer = nodeClock.after(OUTPUT_MS_MAX, () => resolve(code))
+      child.once('close', () => timer.cancel())
     })
   })
 }
@@ -190,7 +190,7 @@ function exitOf(child: ChildProcess): Promise<number | null> {
 /** Resolves with null when the broker has printed its ready line. */
 async function startProblem({ child, exited }: Run): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
-  const late = nodeClock.after(READY_MS_MAX, () => resolve('was not ready in time'))
+  const timer = nodeClock.after(READY_MS_MAX, () => resolve('was not ready in time'))
   void exited.then(code => resolve(`exited with code ${code} before it was ready`))
   child.on('error', error => resolve(`could not be spawned: ${error.message}`))
   let tail = ''
@@ -200,12 +200,12 @@ async function startProblem({ child, exited }: Run): Promise<string | null> {
   }
   child.stdout?.on('data', onData)
   return promise.finally(() => {
-    late.cancel()
+    timer.cancel()
     child.stdout?.off('data', onData)
   })
 }
 
-/** Without our own variables: settings of the test run must not reach the broker under test. */
+/** This process's environment without STREAMBUS_* variables, which must not reach the broker under test. */
 function inheritedEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('STREAMBUS_')))
 }

@@ -25,10 +25,11 @@ require('node:readline').createInterface(process.stdin).on('line', line => {
 
 let pipe: Socket | null | undefined
 
-/** `target`: a process id or a directory. Returns the function that withdraws it. */
+/** Registers a process id to kill or a directory to remove on exit. Returns a function that unregisters it. */
 export function reapOnExit(target: number | string): () => void {
-  const absolute = typeof target === 'string' ? path.resolve(target) : target
-  const send = (operation: 'add' | 'delete'): void => void pipe?.write(`${JSON.stringify([operation, absolute])}\n`)
+  const resolvedTarget = typeof target === 'string' ? path.resolve(target) : target
+  const send = (operation: 'add' | 'delete'): void =>
+    void pipe?.write(`${JSON.stringify([operation, resolvedTarget])}\n`)
   if (pipe === undefined) pipe = startReaper()
   send('add')
   return () => send('delete')
@@ -38,7 +39,7 @@ export function reapOnExit(target: number | string): () => void {
 function startReaper(): Socket | null {
   try {
     const child = spawn(process.execPath, ['-e', SCRIPT], {
-      // Outside the process group and, on Windows, the job object, which are killed with this process.
+      // Detach from the process group (on Windows, the job object), which is killed together with this process.
       detached: true,
       stdio: ['pipe', 'ignore', 'ignore'],
       cwd: path.parse(process.execPath).root,

@@ -24,20 +24,21 @@ export interface SecuritySetup {
 }
 
 /** These would replace the generated certificate, user or token, so the returned credentials would not work. */
-const GENERATED = /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
+const GENERATED_FILE_SETTINGS =
+  /^(ssl\.keystore\.(location|key|certificate\.chain)|scram\.users\.file|admin\.tokens\.file)$/
 
-/** Files that exist below `home` are kept, so the credentials stay valid for a kept `dataDir`. */
+/** Sets up TLS and SASL. Existing files below `home` are reused, so credentials stay valid for the same `dataDir`. */
 export async function secure(brokers: readonly Settings[], home: string, starter: string): Promise<SecuritySetup> {
-  const conflict = brokers.flatMap(Object.keys).find(name => GENERATED.test(name))
+  const conflict = brokers.flatMap(Object.keys).find(name => GENERATED_FILE_SETTINGS.test(name))
   if (conflict !== undefined) {
     throw new TypeError(`secure and the setting ${conflict} are mutually exclusive: secure generates that file`)
   }
   const load = (flags: Settings) => loadConfig({ flags, flagsFrom: starter, willHaveClusterCa: true })
-  const plain = await Promise.all(brokers.map(load))
+  const baseConfigs = await Promise.all(brokers.map(load))
   const directory = path.join(home, SECURE_DIRECTORY)
   const files = filesIn(directory)
-  await makeFiles({ directory, hosts: plain.flatMap(hostsOf), nowMs: nodeClock.wallMs(), isRenewal: false })
-  const settings = plain.map((config, index) => ({ ...brokers[index], ...secureSettings(config, files) }))
+  await makeFiles({ directory, hosts: baseConfigs.flatMap(hostsOf), nowMs: nodeClock.wallMs(), isRenewal: false })
+  const settings = baseConfigs.map((config, index) => ({ ...brokers[index], ...secureSettings(config, files) }))
   const config = await load(settings[0] as Settings)
   const login = passwordLogin(config)
   if (login === null) {
@@ -53,7 +54,7 @@ export async function secure(brokers: readonly Settings[], home: string, starter
     adminToken: read(files.token).trim()
   }
   const listener = config.listeners.findIndex(
-    ({ port }, at) => port === login.port && config.protocols[at] === 'SASL_SSL'
+    ({ port }, index) => port === login.port && config.protocols[index] === 'SASL_SSL'
   )
   return { settings, credentials, listener }
 }

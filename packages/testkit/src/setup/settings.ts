@@ -16,7 +16,7 @@ export function testDefaults(host: string): Settings {
     'schema.registry.listener': 'none',
     // Clusters enable this explicitly.
     'cluster.listener': 'none',
-    // No earlier cluster knows a test broker's new port.
+    // Skip discovery: no existing cluster can know a test broker's newly chosen port.
     'cluster.discovery.ms': '0',
     // Tests need fresh metrics on every scrape.
     'metrics.cache.ms': '0',
@@ -33,16 +33,16 @@ export async function withFreePorts(settings: Settings): Promise<Settings> {
 
 /** Replaces each port 0 with the port that the broker has bound. */
 export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry }: Addresses): Settings {
-  const bound = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry] }
-  return withPorts(settings, (name, index) => bound[name][index]?.port)
+  const boundAddresses = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry] }
+  return withPorts(settings, (name, index) => boundAddresses[name][index]?.port)
 }
 
 type PortOf = (name: (typeof LISTENER_SETTINGS)[number], index: number) => number | undefined
 
 function withPorts(settings: Settings, portOf: PortOf): Settings {
-  const replaced = LISTENER_SETTINGS.map(name => {
+  const listenerEntries = LISTENER_SETTINGS.map(name => {
     const items = settings[name]?.split(',') ?? []
     return [name, items.map((item, index) => item.replace(ANY_PORT, () => `:${portOf(name, index) ?? 0}`)).join(',')]
   })
-  return { ...settings, ...Object.fromEntries(replaced) }
+  return { ...settings, ...Object.fromEntries(listenerEntries) }
 }

@@ -1,4 +1,4 @@
-// The steps that all three starters share: validation, settings, startup, topics and cleanup.
+// The validation, startup and cleanup shared by `startBroker`, `SpawnedBroker.start` and `startCluster`.
 
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
@@ -24,7 +24,7 @@ import { type Settings, testDefaults, withFreePorts } from './settings.ts'
 /** One broker of a setup. */
 export interface NodePlan<Node> {
   readonly host?: string | undefined
-  /** These override the option `config`. */
+  /** This broker's settings, which override the shared `config` option. */
   readonly config?: SettingValues
   create(options: NodeOptions): Node
 }
@@ -34,14 +34,14 @@ export interface Plan<Node> {
   readonly nodes: readonly NodePlan<Node>[]
   /** Each broker of a cluster has a subdirectory, and an `instance` label on its metrics. */
   readonly isCluster?: boolean
-  /** Collects a metric of a stopped broker, too. Default: through the agents. */
+  /** A metric collector that also works for a stopped broker. Default: query the running brokers' agents. */
   readonly collect?: (node: Node, name: string) => Promise<readonly Sample[]>
   /** Runs when the brokers have started, before the topics are created. */
   readonly onStarted?: (nodes: readonly Node[]) => Promise<void>
 }
 
 const MEMORY_DIRECTORY = '/data'
-const WAIT = { timeoutMs: 120_000, intervalMs: 5 }
+const POLL_OPTIONS = { timeoutMs: 120_000, intervalMs: 5 }
 
 export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly rig = new Rig()
@@ -51,8 +51,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   readonly #options: SetupOptions
   readonly #plan: Pick<Plan<never>, 'starter' | 'isCluster'>
   readonly #cleanups: (() => void)[] = []
-  readonly #temporary: TempDir[] = []
-  readonly #reported = new WeakSet<Error>()
+  readonly #tempDirs: TempDir[] = []
+  readonly #reportedErrors = new WeakSet<Error>()
   #collect: (name: string) => Promise<readonly Sample[]> = name => this.#collectFromAgents(name)
   #registry: Registry | undefined
   #removeSamples: (() => void) | null = null
@@ -87,9 +87,9 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   get registry(): Registry {
     if (this.#registry === undefined) {
-      // Without the rest of prom-client, whose entry point takes 35 ms to load, twenty times as long.
-      const Type = createRequire(import.meta.url)('prom-client/lib/registry.js') as new () => Registry
-      this.#registry = new Type()
+      // Load only the registry class: prom-client's entry point takes 35 ms, twenty times as long.
+      const RegistryClass = createRequire(import.meta.url)('prom-client/lib/registry.js') as new () => Registry
+      this.#registry = new RegistryClass()
       registerSamples(this.#registry, this.#collect, 'all')
     }
     return this.#registry
@@ -115,15 +115,15 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   async stop(): Promise<void> {
     try {
       if (this.#plan.isCluster === true && this.#options.dataDir === undefined) await this.kill()
-      // One at a time, so that leadership can move.
+      // Stop the brokers one at a time, so that leadership can move.
       else for (const node of this.nodes.toReversed()) await node.stop()
     } finally {
       await this.kill().catch(() => {})
       this.#cleanUp()
     }
     const { fatal } = this
-    if (fatal === null || this.#options.onFatal !== undefined || this.#reported.has(fatal)) return
-    this.#reported.add(fatal)
+    if (fatal === null || this.#options.onFatal !== undefined || this.#reportedErrors.has(fatal)) return
+    this.#reportedErrors.add(fatal)
     throw new Error(`the broker had stopped because of a fatal error: ${fatal.message}`, { cause: fatal })
   }
 
@@ -133,7 +133,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (memory || (this.secured !== null && dataDir === undefined)) {
       throw new Error('stop() has removed the data: restart a broker after kill(), or pass dataDir')
     }
-    for (const directory of this.#temporary) {
+    for (const directory of this.#tempDirs) {
       fs.mkdirSync(directory.path, { mode: 0o700 })
       this.#removeOnStop(directory)
     }
@@ -143,27 +143,30 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   async #restartDownBrokers(): Promise<void> {
     if (this.#isStopped) throw new Error('reset() was called after stop()')
     this.#registerMetrics()
-    const down = this.nodes.filter(({ agent }) => agent === null)
-    await allSettled(down.map(async node => (node.isRunning ? node.resume?.() : node.start())))
+    const downNodes = this.nodes.filter(({ agent }) => agent === null)
+    await allSettled(downNodes.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
 
   async #createNodes({ starter, nodes, isCluster, collect }: Plan<Node>): Promise<void> {
     const { config = {}, memory = false, logger, secure } = this.#options
-    let all: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: own = {} }, index) => ({
+    let allSettings: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: nodeConfig = {} }, index) => ({
       ...testDefaults(host),
       'log.dirs': isCluster === true ? path.join(this.dataDir, String(index + 1)) : this.dataDir,
       ...(logger !== undefined && { 'log.level': levelOf(logger) }),
-      ...settingsAsText({ ...config, ...own }),
+      ...settingsAsText({ ...config, ...nodeConfig }),
       ...(logger !== undefined && { 'log.format': 'json' })
     }))
-    if (all.some(settings => settings['cluster.listener'] !== 'none')) all = await Promise.all(all.map(withFreePorts))
+    if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
+      allSettings = await Promise.all(allSettings.map(withFreePorts))
     if (secure === true) {
       const home = memory ? this.#temporaryDirectory() : this.dataDir
-      this.secured = await (await import('./security.ts')).secure(all, home, starter)
-      all = this.secured.settings
+      this.secured = await (await import('./security.ts')).secure(allSettings, home, starter)
+      allSettings = this.secured.settings
     }
-    const shared = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
-    this.nodes.push(...nodes.map((node, index) => node.create({ ...shared, settings: all[index] as Settings })))
+    const nodeOptions = { starter, memory, logger, rig: this.rig, onFatal: (error: Error) => this.#onFatal(error) }
+    this.nodes.push(
+      ...nodes.map((node, index) => node.create({ ...nodeOptions, settings: allSettings[index] as Settings }))
+    )
     this.rig.nodes.push(...this.nodes)
     if (collect !== undefined) this.#collect = name => collect(this.nodes[0] as Node, name)
     this.#registerMetrics()
@@ -178,8 +181,8 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     if (this.#plan.isCluster !== true) return
     names.push(...(spec?.topics ?? []).map(({ name }) => name))
     await until('the topics did not reach all brokers', async () => {
-      const served = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
-      return served.includes(false) ? null : true
+      const readiness = await Promise.all(rig.agents.map(agent => agent.servesTopics(names)))
+      return readiness.includes(false) ? null : true
     })
   }
 
@@ -196,24 +199,24 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   /** A broker that is down has no series, as in Prometheus. */
   async #collectFromAgents(name: string): Promise<Sample[]> {
-    const each = this.nodes.map(async ({ agent }, index) => {
+    const nodeSamples = this.nodes.map(async ({ agent }, index) => {
       const samples = (await agent?.metricSamples(name).catch(() => [])) ?? []
       if (this.#plan.isCluster !== true) return samples
       return samples.map(sample => ({ ...sample, labels: { ...sample.labels, instance: String(index + 1) } }))
     })
-    return (await Promise.all(each)).flat()
+    return (await Promise.all(nodeSamples)).flat()
   }
 
   #onFatal(error: Error): void {
     const { onFatal } = this.#options
     if (this.nodes.length === 1) this.#unregisterMetrics()
-    // Outside the broker's stack, so that an exception of the callback cannot interrupt the shutdown.
+    // Defer the callback, so that an exception in it cannot interrupt the broker's shutdown.
     if (onFatal !== undefined) microtask(() => onFatal(error))
   }
 
   #temporaryDirectory(): string {
     const directory = tempDir(this.#plan.isCluster === true ? 'cluster' : 'broker')
-    this.#temporary.push(directory)
+    this.#tempDirs.push(directory)
     this.#removeOnStop(directory)
     return directory.path
   }
@@ -230,13 +233,13 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
 /** Polls until `check` returns a value. */
 export function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
-  return retryWhilePending<T>(`${problem} within`, WAIT, async () => (await check()) ?? new Pending())
+  return retryWhilePending<T>(`${problem} within`, POLL_OPTIONS, async () => (await check()) ?? new Pending())
 }
 
 /** Waits for all, and then rejects with the first error. */
 async function allSettled(promises: readonly Promise<void>[]): Promise<void> {
-  const failed = (await Promise.allSettled(promises)).find(({ status }) => status === 'rejected')
-  if (failed?.status === 'rejected') throw failed.reason
+  const failure = (await Promise.allSettled(promises)).find(({ status }) => status === 'rejected')
+  if (failure?.status === 'rejected') throw failure.reason
 }
 
 /** Throws with the file's errors, before anything is started. */

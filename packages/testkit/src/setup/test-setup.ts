@@ -6,21 +6,21 @@ import { type BrokerNode, urlsOf } from './broker-node.ts'
 import { type ClientSettings, type Credentials, clientSettings } from './client-settings.ts'
 import type { Setup } from './setup.ts'
 
-type Started = Pick<Setup, 'rig' | 'nodes' | 'secured' | 'dataDir' | 'registry' | 'fatal'>
+type RunningSetup = Pick<Setup, 'rig' | 'nodes' | 'secured' | 'dataDir' | 'registry' | 'fatal'>
 
 /** A running broker or cluster. With `await using`, it stops at the end of the scope. */
 export abstract class TestSetup extends Controls {
-  /** For clients: 'host:port', separated by commas if there are several. */
+  /** The bootstrap servers, as a comma-separated list of 'host:port'. */
   readonly bootstrap: string
   /** 'http://host:port' of the admin port, in a cluster the first broker's; https with `secure`. */
   readonly adminUrl: string
-  /** For clients of the schema registry. */
+  /** The base URL for schema registry clients. */
   readonly schemaRegistryUrl: string
   /** The data directory. In a cluster, it has one subdirectory per broker. */
   readonly dataDir: string
   /** Connection settings by client library, with TLS and SASL if `secure` is set. */
   readonly clients: ClientSettings
-  /** Null without `secure`. */
+  /** The generated TLS and SASL credentials, or null unless `secure` is set. */
   readonly credentials: Credentials | null
   /**
    * Every metric: `await broker.registry.metrics()`. It is the option `registry`, if that was given. In a cluster, the
@@ -32,14 +32,14 @@ export abstract class TestSetup extends Controls {
   readonly [Symbol.asyncDispose] = (): Promise<void> => this.stop()
 
   /** @internal */
-  constructor(setup: Started) {
+  constructor(setup: RunningSetup) {
     super(setup.rig)
     const { nodes, secured } = setup
     const kafka = nodes.map(node => urlsOf(node).kafka)
-    const first = urlsOf(nodes[0] as BrokerNode)
+    const firstBrokerUrls = urlsOf(nodes[0] as BrokerNode)
     this.bootstrap = kafka.flat().join(',')
-    this.adminUrl = first.adminUrl
-    this.schemaRegistryUrl = first.schemaRegistryUrl
+    this.adminUrl = firstBrokerUrls.adminUrl
+    this.schemaRegistryUrl = firstBrokerUrls.schemaRegistryUrl
     this.dataDir = setup.dataDir
     this.credentials = secured?.credentials ?? null
     const addresses = kafka.map(listeners => listeners[secured?.listener ?? 0] as string)
@@ -54,7 +54,7 @@ export abstract class TestSetup extends Controls {
   abstract kill(): Promise<void>
 }
 
-/** @internal The getters are own and enumerable, so a spread copies their values. */
+/** @internal Defines getters on `target` that read `source`. They are enumerable, so a spread copies their values. */
 export function forwardGetters<Source>(target: object, source: Source, names: readonly (keyof Source)[]): void {
   for (const name of names) Object.defineProperty(target, name, { enumerable: true, get: () => source[name] })
 }

@@ -8,7 +8,7 @@ export interface Fault {
   readonly path?: string
   /** For `write`: this many bytes reach the file first, as on a nearly full disk. Default 0. */
   readonly shortBytes?: number
-  /** For `read` and `write`: only an access that touches these bytes, `until` exclusive, is hit. Default: every one. */
+  /** Limits a `read` or `write` fault to accesses that overlap this byte range. Default: all accesses. */
   readonly range?: ByteRange
   /**
    * For `sync`: the pages that could not be written count as clean afterwards, as on Linux. Reads show them, a later
@@ -17,7 +17,7 @@ export interface Fault {
   readonly marksClean?: boolean
 }
 
-interface Armed {
+interface ArmedFault {
   readonly operation: FaultyOperation
   readonly fault: Fault
   readonly isOnce: boolean
@@ -31,31 +31,34 @@ export interface ByteRange {
 
 /** The injected faults of one disk. A process kill clears one-time faults, but not bad sectors. */
 export class Faults {
-  #armed: Armed[] = []
+  #armedFaults: ArmedFault[] = []
   readonly #skippedSyncs = new Set<{ path: string }>()
   readonly #stalls = new Set<{ path: string; waiting: (() => void)[] }>()
 
   /** Adds a fault, and returns a function that removes it. */
   arm(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
-    const armed = { operation, fault, isOnce }
-    this.#armed.push(armed)
+    const armedFault = { operation, fault, isOnce }
+    this.#armedFaults.push(armedFault)
     return () => {
-      this.#armed = this.#armed.filter(each => each !== armed)
+      this.#armedFaults = this.#armedFaults.filter(candidate => candidate !== armedFault)
     }
   }
 
-  take(operation: FaultyOperation, path: string, touched?: ByteRange): Fault | null {
-    const index = this.#armed.findIndex(
-      armed => armed.operation === operation && path.includes(armed.fault.path ?? '') && overlaps(armed.fault, touched)
+  take(operation: FaultyOperation, path: string, access?: ByteRange): Fault | null {
+    const index = this.#armedFaults.findIndex(
+      armedFault =>
+        armedFault.operation === operation &&
+        path.includes(armedFault.fault.path ?? '') &&
+        overlaps(armedFault.fault, access)
     )
-    const armed = this.#armed[index]
+    const armed = this.#armedFaults[index]
     if (armed === undefined) return null
-    if (armed.isOnce) this.#armed.splice(index, 1)
+    if (armed.isOnce) this.#armedFaults.splice(index, 1)
     return armed.fault
   }
 
   clearOneTimeFaults(): void {
-    this.#armed = this.#armed.filter(armed => !armed.isOnce)
+    this.#armedFaults = this.#armedFaults.filter(armedFault => !armedFault.isOnce)
     for (const stall of this.#stalls) stall.waiting = []
   }
 
@@ -81,12 +84,12 @@ export class Faults {
 
   /** True when `finish` will be called at the end of a stall. */
   isStalled(path: string, finish: () => void): boolean {
-    const stall = [...this.#stalls].find(each => path.includes(each.path))
+    const stall = [...this.#stalls].find(candidate => path.includes(candidate.path))
     stall?.waiting.push(finish)
     return stall !== undefined
   }
 }
 
-function overlaps({ range }: Fault, touched: ByteRange | undefined): boolean {
-  return range === undefined || touched === undefined || (touched.from < range.until && touched.until > range.from)
+function overlaps({ range }: Fault, access: ByteRange | undefined): boolean {
+  return range === undefined || access === undefined || (access.from < range.until && access.until > range.from)
 }

@@ -2,33 +2,33 @@
 import { MemoryInode, type MemoryNode } from './inode.ts'
 
 export class HiddenFiles {
-  #handles = new Map<MemoryInode, number>()
+  #handleCounts = new Map<MemoryInode, number>()
   #paths = new Map<MemoryInode, string>()
 
   opened(file: MemoryInode): void {
-    this.#handles.set(file, (this.#handles.get(file) ?? 0) + 1)
+    this.#handleCounts.set(file, (this.#handleCounts.get(file) ?? 0) + 1)
   }
 
   isOpen(file: MemoryInode): boolean {
-    return this.#handles.has(file)
+    return this.#handleCounts.has(file)
   }
 
   /** Assigns a hidden name to a file that is unlinked while open. Null if the file is not open. */
   hide(path: string, node: MemoryNode | undefined): string | null {
-    if (!(node instanceof MemoryInode) || !this.#handles.has(node)) return null
-    const hidden = `${path.slice(0, path.lastIndexOf('/'))}/.nfs${String(node.id).padStart(8, '0')}`
-    this.#paths.set(node, hidden)
-    return hidden
+    if (!(node instanceof MemoryInode) || !this.#handleCounts.has(node)) return null
+    const hiddenPath = `${path.slice(0, path.lastIndexOf('/'))}/.nfs${String(node.id).padStart(8, '0')}`
+    this.#paths.set(node, hiddenPath)
+    return hiddenPath
   }
 
   /** Returns the hidden name to unlink if this was the file's last handle, and otherwise null. */
   closed(file: MemoryInode): string | null {
-    const count = (this.#handles.get(file) ?? 1) - 1
+    const count = (this.#handleCounts.get(file) ?? 1) - 1
     if (count > 0) {
-      this.#handles.set(file, count)
+      this.#handleCounts.set(file, count)
       return null
     }
-    this.#handles.delete(file)
+    this.#handleCounts.delete(file)
     const path = this.#paths.get(file) ?? null
     this.#paths.delete(file)
     return path
@@ -36,7 +36,7 @@ export class HiddenFiles {
 
   /** Called when the process exits. Its hidden files remain as ordinary files. */
   forget(): void {
-    this.#handles = new Map()
+    this.#handleCounts = new Map()
     this.#paths = new Map()
   }
 }

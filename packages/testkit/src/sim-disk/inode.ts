@@ -29,7 +29,7 @@ interface PendingTruncation {
   readonly truncateTo: number
 }
 
-type Pending = PendingWrite | PendingTruncation
+type UnsyncedChange = PendingWrite | PendingTruncation
 
 /**
  * A file's contents in the page cache and on the device, and the ordered list of unsynced changes. After a power loss,
@@ -38,18 +38,18 @@ type Pending = PendingWrite | PendingTruncation
 export class MemoryInode {
   readonly id: number
   readonly #sequence: Sequence
-  #live: Buffer
-  #durable: Buffer
+  #pageCache: Buffer
+  #deviceBytes: Buffer
   #durableSize: number
-  #pending: Pending[] = []
+  #unsyncedChanges: UnsyncedChange[] = []
   size: number
 
   /** `content` is on the device already. */
   constructor(id: number, sequence: Sequence, content: Buffer = Buffer.alloc(0)) {
     this.id = id
     this.#sequence = sequence
-    this.#live = content
-    this.#durable = content
+    this.#pageCache = content
+    this.#deviceBytes = content
     this.#durableSize = content.length
     this.size = content.length
   }
@@ -58,21 +58,21 @@ export class MemoryInode {
     if (bytes.length === 0) return
     const oldSize = this.size
     const end = position + bytes.length
-    this.#ownLive(end)
-    this.#live.fill(0, oldSize, Math.max(oldSize, position))
-    this.#live.set(bytes, position)
+    this.#copyOnWrite(end)
+    this.#pageCache.fill(0, oldSize, Math.max(oldSize, position))
+    this.#pageCache.set(bytes, position)
     this.size = Math.max(oldSize, end)
     const from = floorToSector(position)
     const until = Math.min(this.size, floorToSector(end + SECTOR_BYTES - 1))
-    const pages = Buffer.from(this.#live.subarray(from, until))
+    const pages = Buffer.from(this.#pageCache.subarray(from, until))
     const newSize = this.size > oldSize ? this.size : -1
-    this.#pending.push({ sequence: this.#sequence.next++, from, bytes: pages, newSize })
+    this.#unsyncedChanges.push({ sequence: this.#sequence.next++, from, bytes: pages, newSize })
   }
 
   read(target: Uint8Array, position: number): number {
     const end = Math.min(this.size, position + target.length)
     if (end <= position) return 0
-    target.set(this.#live.subarray(position, end))
+    target.set(this.#pageCache.subarray(position, end))
     return end - position
   }
 
@@ -80,15 +80,15 @@ export class MemoryInode {
     if (size > this.size) return this.write(Buffer.alloc(size - this.size), this.size)
     if (size === this.size) return
     this.size = size
-    this.#pending.push({ sequence: this.#sequence.next++, truncateTo: size })
+    this.#unsyncedChanges.push({ sequence: this.#sequence.next++, truncateTo: size })
   }
 
   /** Simulates bit rot: flips one bit in both the page cache and the device. */
   flipBit(position: number, bit: number): void {
     const mask = 1 << bit
-    this.#ownLive(0)
-    if (position < this.size) this.#live[position] = (this.#live[position] as number) ^ mask
-    if (position < this.#durableSize) this.#durable[position] = (this.#durable[position] as number) ^ mask
+    this.#copyOnWrite(0)
+    if (position < this.size) this.#pageCache[position] = (this.#pageCache[position] as number) ^ mask
+    if (position < this.#durableSize) this.#deviceBytes[position] = (this.#deviceBytes[position] as number) ^ mask
   }
 
   /** Starts an fsync of the changes so far. `apply` makes them durable; `drop` only marks them clean. */
@@ -100,38 +100,38 @@ export class MemoryInode {
   /** Completes the changes before `until`. A later fsync that finished first may already have covered them. */
   #settle(until: number, isWritten: boolean): void {
     let count = 0
-    for (const change of this.#pending) {
+    for (const change of this.#unsyncedChanges) {
       if (change.sequence >= until) break
       if (isWritten) this.#writeBack(change)
       count++
     }
-    this.#pending.splice(0, count)
+    this.#unsyncedChanges.splice(0, count)
   }
 
-  #writeBack(change: Pending): void {
+  #writeBack(change: UnsyncedChange): void {
     if ('truncateTo' in change) {
       this.#durableSize = Math.min(this.#durableSize, change.truncateTo)
       return
     }
     const end = change.from + change.bytes.length
-    const image = this.#durable === this.#live ? Buffer.from(this.#durable) : this.#durable
-    this.#durable = grown(image, end)
-    this.#durable.fill(0, this.#durableSize, Math.max(this.#durableSize, change.from))
-    this.#durable.set(change.bytes, change.from)
+    const image = this.#deviceBytes === this.#pageCache ? Buffer.from(this.#deviceBytes) : this.#deviceBytes
+    this.#deviceBytes = growBuffer(image, end)
+    this.#deviceBytes.fill(0, this.#durableSize, Math.max(this.#durableSize, change.from))
+    this.#deviceBytes.set(change.bytes, change.from)
     this.#durableSize = Math.max(this.#durableSize, end)
   }
 
   /** The file's unsynced changes, oldest first. */
   changes(): FileChange[] {
     const changes: FileChange[] = []
-    for (const pending of this.#pending) {
-      const { sequence } = pending
-      if ('truncateTo' in pending) changes.push({ sequence, kind: 'cut', value: pending.truncateTo })
+    for (const change of this.#unsyncedChanges) {
+      const { sequence } = change
+      if ('truncateTo' in change) changes.push({ sequence, kind: 'cut', value: change.truncateTo })
       else {
-        const first = pending.from / SECTOR_BYTES
-        const count = Math.ceil(pending.bytes.length / SECTOR_BYTES)
-        for (let i = 0; i < count; i++) changes.push({ sequence, kind: 'sector', value: first + i })
-        if (pending.newSize >= 0) changes.push({ sequence, kind: 'size', value: pending.newSize })
+        const firstSector = change.from / SECTOR_BYTES
+        const count = Math.ceil(change.bytes.length / SECTOR_BYTES)
+        for (let i = 0; i < count; i++) changes.push({ sequence, kind: 'sector', value: firstSector + i })
+        if (change.newSize >= 0) changes.push({ sequence, kind: 'size', value: change.newSize })
       }
     }
     return changes
@@ -144,39 +144,39 @@ export class MemoryInode {
    */
   image(sequence: Sequence, survivors: readonly boolean[] = []): MemoryInode {
     const lastSurvivor = survivors.lastIndexOf(true)
-    const content = new ImageContent(this.#durable.subarray(0, this.#durableSize))
+    const content = new ImageContent(this.#deviceBytes.subarray(0, this.#durableSize))
     let index = 0
-    for (const pending of lastSurvivor < 0 ? [] : this.#pending) {
+    for (const change of lastSurvivor < 0 ? [] : this.#unsyncedChanges) {
       if (index > lastSurvivor) break
-      if ('truncateTo' in pending) {
-        content.truncate(pending.truncateTo)
+      if ('truncateTo' in change) {
+        content.truncate(change.truncateTo)
         index++
         continue
       }
-      for (let at = 0; at < pending.bytes.length; at += SECTOR_BYTES) {
+      for (let position = 0; position < change.bytes.length; position += SECTOR_BYTES) {
         if (survivors[index++] === true) {
-          content.put(pending.bytes.subarray(at, at + SECTOR_BYTES), pending.from + at)
+          content.put(change.bytes.subarray(position, position + SECTOR_BYTES), change.from + position)
         }
       }
-      if (pending.newSize >= 0 && survivors[index++] === true) content.grow(pending.newSize)
+      if (change.newSize >= 0 && survivors[index++] === true) content.grow(change.newSize)
     }
     return new MemoryInode(this.id, sequence, content.finish())
   }
 
   /** The file after a power loss that keeps `keepBytes` of the unsynced appended bytes, and no unsynced overwrite. */
   imageWithTail(sequence: Sequence, keepBytes: (unsyncedBytes: number) => number): MemoryInode {
-    const unsynced = Math.max(0, this.size - this.#durableSize)
-    const survivingBytes = Math.min(unsynced, Math.max(0, keepBytes(unsynced)))
+    const tailBytes = Math.max(0, this.size - this.#durableSize)
+    const survivingBytes = Math.min(tailBytes, Math.max(0, keepBytes(tailBytes)))
     const content = Buffer.alloc(this.#durableSize + survivingBytes)
-    this.#live.copy(content, 0, 0, Math.min(this.size, content.length))
-    this.#durable.copy(content, 0, 0, this.#durableSize)
+    this.#pageCache.copy(content, 0, 0, Math.min(this.size, content.length))
+    this.#deviceBytes.copy(content, 0, 0, this.#durableSize)
     return new MemoryInode(this.id, sequence, content)
   }
 
   /** Copy on write: the cached and the durable contents share one buffer until the first change. */
-  #ownLive(size: number): void {
-    if (this.#live === this.#durable) this.#live = Buffer.from(this.#live)
-    this.#live = grown(this.#live, size)
+  #copyOnWrite(size: number): void {
+    if (this.#pageCache === this.#deviceBytes) this.#pageCache = Buffer.from(this.#pageCache)
+    this.#pageCache = growBuffer(this.#pageCache, size)
   }
 }
 
@@ -184,9 +184,9 @@ class ImageContent {
   #bytes: Buffer
   #size: number
 
-  constructor(durable: Buffer) {
-    this.#bytes = Buffer.from(durable)
-    this.#size = durable.length
+  constructor(deviceBytes: Buffer) {
+    this.#bytes = Buffer.from(deviceBytes)
+    this.#size = deviceBytes.length
   }
 
   put(sector: Buffer, position: number): void {
@@ -196,7 +196,7 @@ class ImageContent {
 
   grow(size: number): void {
     if (size <= this.#size) return
-    this.#bytes = grown(this.#bytes, size)
+    this.#bytes = growBuffer(this.#bytes, size)
     this.#bytes.fill(0, this.#size, size)
     this.#size = size
   }
@@ -228,7 +228,7 @@ function floorToSector(position: number): number {
   return position - (position % SECTOR_BYTES)
 }
 
-function grown(buffer: Buffer, size: number): Buffer {
+function growBuffer(buffer: Buffer, size: number): Buffer {
   if (size <= buffer.length) return buffer
   const next = Buffer.alloc(Math.max(size, buffer.length * 2, 256))
   buffer.copy(next)

@@ -21,10 +21,12 @@ export function storedPath(tree: DiskTree, path: string): string {
   const storedName = (name: string): string => {
     if (name === '' || !(node instanceof MemoryDirectory)) return name
     const { entries } = node
-    const lower = name.toLowerCase()
-    const stored = entries.has(name) ? name : ([...entries.keys()].find(each => each.toLowerCase() === lower) ?? name)
-    node = entries.get(stored)
-    return stored
+    const lowerName = name.toLowerCase()
+    const match = entries.has(name)
+      ? name
+      : ([...entries.keys()].find(entry => entry.toLowerCase() === lowerName) ?? name)
+    node = entries.get(match)
+    return match
   }
   return path.split('/').map(storedName).join('/')
 }

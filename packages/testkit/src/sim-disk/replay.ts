@@ -12,8 +12,8 @@ export class TraceReplay {
   readonly #tree: DiskTree
   readonly #files: Map<number, MemoryInode>
   readonly #syncs = new Map<number, ReturnType<MemoryInode['capture']>>()
-  #at = 0
-  #pending: PendingChange[] | null = null
+  #position = 0
+  #pendingChanges: PendingChange[] | null = null
 
   constructor(trace: DiskTrace) {
     this.#trace = trace
@@ -23,18 +23,21 @@ export class TraceReplay {
 
   /** How many operations have been done. */
   get at(): number {
-    return this.#at
+    return this.#position
   }
 
   advanceTo(at: number): void {
-    assert(at >= this.#at && at <= this.#trace.operations.length, `a replay at ${this.#at} cannot go to ${at}`)
-    while (this.#at < at) this.#apply(this.#trace.operations[this.#at++] as DiskOperation)
-    this.#pending = null
+    assert(
+      at >= this.#position && at <= this.#trace.operations.length,
+      `a replay at ${this.#position} cannot go to ${at}`
+    )
+    while (this.#position < at) this.#apply(this.#trace.operations[this.#position++] as DiskOperation)
+    this.#pendingChanges = null
   }
 
   get pending(): readonly PendingChange[] {
-    this.#pending ??= this.#tree.pending()
-    return this.#pending
+    this.#pendingChanges ??= this.#tree.pending()
+    return this.#pendingChanges
   }
 
   /** An independent copy of the disk, as a power loss at this point would leave it. */

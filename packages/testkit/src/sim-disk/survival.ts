@@ -17,40 +17,40 @@ export const NOTHING_SURVIVES: CrashChoice = { kind: 'none' }
 export const EVERYTHING_SURVIVES: CrashChoice = { kind: 'all' }
 
 /** For each pending change, whether the device has it. */
-export function survivors(choice: CrashChoice, pending: readonly PendingChange[]): boolean[] {
+export function survivors(choice: CrashChoice, changes: readonly PendingChange[]): boolean[] {
   switch (choice.kind) {
     case 'all':
     case 'none':
-      return pending.map(() => choice.kind === 'all')
+      return changes.map(() => choice.kind === 'all')
     case 'only':
-      return pending.map((_, i) => i === choice.index)
+      return changes.map((_, i) => i === choice.index)
     case 'without':
-      return pending.map((_, i) => i !== choice.index)
+      return changes.map((_, i) => i !== choice.index)
     case 'first':
-      return pending.map((_, i) => i < choice.index)
+      return changes.map((_, i) => i < choice.index)
     case 'random':
-      return randomSurvivors(new SeededPrng(choice.index), pending)
+      return randomSurvivors(new SeededPrng(choice.index), changes)
   }
 }
 
-function randomSurvivors(prng: SeededPrng, pending: readonly PendingChange[]): boolean[] {
+function randomSurvivors(prng: SeededPrng, changes: readonly PendingChange[]): boolean[] {
   const keepsOrder = prng.chance(0.5)
-  const share = prng.pick([0.1, 0.3, 0.5, 0.7, 0.9])
-  const lost = new Set<unknown>()
-  return pending.map(({ directory }) => {
-    const survives = prng.chance(share) && !(keepsOrder && lost.has(directory))
-    if (directory !== null && !survives) lost.add(directory)
+  const probability = prng.pick([0.1, 0.3, 0.5, 0.7, 0.9])
+  const directoriesWithLoss = new Set<unknown>()
+  return changes.map(({ directory }) => {
+    const survives = prng.chance(probability) && !(keepsOrder && directoriesWithLoss.has(directory))
+    if (directory !== null && !survives) directoriesWithLoss.add(directory)
     return survives
   })
 }
 
 /** Whether each directory kept a prefix of its changes, which a journaling file system guarantees. */
-export function isJournalled(pending: readonly PendingChange[], survives: readonly boolean[]): boolean {
-  const lost = new Set<unknown>()
-  return pending.every(({ directory }, i) => {
+export function isJournalled(changes: readonly PendingChange[], survives: readonly boolean[]): boolean {
+  const directoriesWithLoss = new Set<unknown>()
+  return changes.every(({ directory }, i) => {
     if (directory === null) return true
-    if (survives[i] !== true) lost.add(directory)
-    return survives[i] !== true || !lost.has(directory)
+    if (survives[i] !== true) directoriesWithLoss.add(directory)
+    return survives[i] !== true || !directoriesWithLoss.has(directory)
   })
 }
 

@@ -7,7 +7,7 @@ export type DiskOperation =
       readonly kind: 'create' | 'unlink' | 'makeDirectory' | 'removeDirectory'
       readonly path: string
     }
-  /** `until`: the number of the first change that it does not cover. */
+  /** `until` is the sequence number of the first change that the fsync does not cover. */
   | { readonly kind: 'syncDirectory'; readonly path: string; readonly until?: number }
   | { readonly kind: 'rename'; readonly path: string; readonly to: string }
   | {
@@ -21,7 +21,7 @@ export type DiskOperation =
   | { readonly kind: 'syncBegin'; readonly path: string; readonly file: number; readonly sync: number }
   | { readonly kind: 'syncEnd'; readonly path: string; readonly sync: number; readonly outcome: SyncOutcome }
 
-/** `lost`: the sync failed and its pages count as clean. `nothing`: it failed or lied and they stay dirty. */
+/** `lost`: the fsync failed and marked its pages clean. `nothing`: it failed or was skipped, and they stay dirty. */
 export type SyncOutcome = 'durable' | 'lost' | 'nothing'
 
 /** The operations on a disk, in order. Marks between them record what had been acknowledged by then. */
@@ -30,7 +30,7 @@ export class DiskTrace<Mark = unknown> {
   readonly #marks: { at: number; mark: Mark }[] = []
   readonly #base: DiskTree
 
-  /** `base` is copied; nothing may be pending in it. */
+  /** Starts a trace from a copy of `base`, which must have no unsynced changes. */
   constructor(base: DiskTree) {
     this.#base = base.image([], [])
   }
@@ -46,7 +46,7 @@ export class DiskTrace<Mark = unknown> {
 
   /** The mark that applies after the first `at` operations, with its position; null if there is none. */
   markAt(at: number): { readonly at: number; readonly mark: Mark } | null {
-    return this.#marks.findLast(each => each.at <= at) ?? null
+    return this.#marks.findLast(entry => entry.at <= at) ?? null
   }
 
   /** A disk as it was when the recording began. */

@@ -9,7 +9,7 @@ interface Effect {
   readonly node: MemoryNode | null
 }
 
-interface NameChange {
+interface DirectoryEntryChange {
   readonly sequence: number
   readonly text: string
   readonly effects: readonly Effect[]
@@ -19,9 +19,9 @@ interface NameChange {
 export interface PendingChange {
   readonly sequence: number
   readonly kind: 'name' | 'sector' | 'size' | 'cut'
-  /** The file whose contents change; null for a name. */
+  /** The file whose contents change, or null for a directory entry change. */
   readonly file: MemoryInode | null
-  /** The directory whose names change; null for contents. */
+  /** The directory whose entries change, or null for a change of file contents. */
   readonly directory: MemoryDirectory | null
   /** A description for failure messages. */
   readonly text: string
@@ -35,7 +35,7 @@ export interface PendingChange {
 export class DiskTree {
   readonly root = new MemoryDirectory()
   readonly sequence: Sequence
-  #changes: NameChange[] = []
+  #changes: DirectoryEntryChange[] = []
   #fileCount: number
 
   constructor(fileCount = 0, sequence: Sequence = { next: 0 }) {
@@ -45,7 +45,7 @@ export class DiskTree {
 
   find(path: string): MemoryNode | undefined {
     let node: MemoryNode | undefined = this.root
-    for (const name of parts(path)) {
+    for (const name of pathComponents(path)) {
       if (!(node instanceof MemoryDirectory)) return undefined
       node = node.entries.get(name)
     }
@@ -69,14 +69,14 @@ export class DiskTree {
 
   makeDirectory(path: string): void {
     let node = this.root
-    let at = ''
-    for (const name of parts(path)) {
-      at = `${at}/${name}`
+    let currentPath = ''
+    for (const name of pathComponents(path)) {
+      currentPath = `${currentPath}/${name}`
       let next = node.entries.get(name)
       if (next === undefined) {
         checkName(name, 'mkdir', path)
         next = new MemoryDirectory()
-        this.#change(`mkdir ${at}`, [{ directory: node, name, node: next }])
+        this.#change(`mkdir ${currentPath}`, [{ directory: node, name, node: next }])
       }
       if (!(next instanceof MemoryDirectory)) throw failure('ENOTDIR', 'mkdir', path)
       node = next
@@ -103,7 +103,7 @@ export class DiskTree {
 
   /** Returns false if the directory does not exist. */
   removeDirectory(path: string): boolean {
-    const names = parts(path)
+    const names = pathComponents(path)
     const name = names.pop()
     const parent = this.find(`/${names.join('/')}`)
     if (name === undefined || !(parent instanceof MemoryDirectory) || !parent.entries.has(name)) return false
@@ -144,9 +144,9 @@ export class DiskTree {
         if (survives) survivingNames.add(sequence)
         return
       }
-      const ofFile = flags.get(file)
-      if (ofFile === undefined) flags.set(file, [survives])
-      else ofFile.push(survives)
+      const fileFlags = flags.get(file)
+      if (fileFlags === undefined) flags.set(file, [survives])
+      else fileFlags.push(survives)
     })
     const names = this.#changes.filter(change => survivingNames.has(change.sequence))
     return this.#copy(names, (file, _path, sequence) => file.image(sequence, flags.get(file)))
@@ -166,7 +166,7 @@ export class DiskTree {
   }
 
   #copy(
-    survivingNames: readonly NameChange[],
+    survivingNames: readonly DirectoryEntryChange[],
     copyFile: (file: MemoryInode, path: string, sequence: Sequence) => MemoryInode
   ): DiskTree {
     const next = new DiskTree(this.#fileCount, { next: this.sequence.next })
@@ -184,10 +184,10 @@ export class DiskTree {
       for (const [name, node] of names.get(from) ?? from.durable) {
         const child = `${path}/${name}`
         const isDirectory = node instanceof MemoryDirectory
-        const copied = isDirectory ? new MemoryDirectory() : copyFile(node, child, next.sequence)
-        if (isDirectory) fill(node, copied as MemoryDirectory, child)
-        to.entries.set(name, copied)
-        to.durable.set(name, copied)
+        const copy = isDirectory ? new MemoryDirectory() : copyFile(node, child, next.sequence)
+        if (isDirectory) fill(node, copy as MemoryDirectory, child)
+        to.entries.set(name, copy)
+        to.durable.set(name, copy)
       }
     }
     fill(this.root, next.root, '')
@@ -197,14 +197,14 @@ export class DiskTree {
   /** The files that a cached, durable or pending directory entry refers to. */
   #reachableFiles(): [path: string, file: MemoryInode][] {
     const files: [string, MemoryInode][] = []
-    const seen = new Set<MemoryNode>()
+    const visitedNodes = new Set<MemoryNode>()
     const visit = (path: string, node: MemoryNode | null): void => {
-      if (node === null || seen.has(node)) return
-      seen.add(node)
+      if (node === null || visitedNodes.has(node)) return
+      visitedNodes.add(node)
       if (node instanceof MemoryInode) files.push([path, node])
       else
         for (const names of [node.entries, node.durable])
-          for (const [name, each] of names) visit(`${path}/${name}`, each)
+          for (const [name, child] of names) visit(`${path}/${name}`, child)
     }
     visit('', this.root)
     for (const { text, effects } of this.#changes)
@@ -218,7 +218,7 @@ export class DiskTree {
   }
 
   #parent(path: string, operation: string): { directory: MemoryDirectory; name: string } {
-    const names = parts(path)
+    const names = pathComponents(path)
     const name = names.pop()
     if (name === undefined) throw failure('EISDIR', operation, path)
     return { directory: this.directory(`/${names.join('/')}`, operation), name }
@@ -234,7 +234,7 @@ function put(names: Map<string, MemoryNode>, { name, node }: Effect): void {
   else names.set(name, node)
 }
 
-function parts(path: string): string[] {
+function pathComponents(path: string): string[] {
   return path.split('/').filter(name => name !== '')
 }
 

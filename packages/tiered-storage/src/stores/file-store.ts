@@ -16,11 +16,11 @@ import type { FileLocation } from './store-url.ts'
 
 const DEADLINE_MS = 60_000
 /** Names that begin with a dot are not keys, so `list` hides this directory. */
-const TEMPORARY = '.tmp'
+const TEMP_DIRECTORY = '.tmp'
 /** A temporary file of this age was left by a crash. The margin covers the clock skew of a file server. */
 const STALE_FILE_MS = 6 * 3_600_000
-/** How many files one request examines or deletes before others get their turn. */
-const PAGE = 200
+/** The most files that one request stats or deletes, so that other requests can interleave. */
+const FILES_PER_REQUEST = 200
 /** Backups contain password hashes, so other users get no access. */
 const FILE_MODE = 0o660
 const DIRECTORY_MODE = 0o770
@@ -48,14 +48,14 @@ export class FileStore implements ObjectStore {
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
     return this.#run('put', key, async attempt => {
       const file = this.#pathOf(key)
-      const temporary = path.join(await this.#prepareTemporaryDirectory(key), randomUUID())
+      const tempPath = path.join(await this.#prepareTemporaryDirectory(key), randomUUID())
       try {
-        attempt.bytes = await writeDurably(temporary, parts)
+        attempt.bytes = await writeDurably(tempPath, parts)
         attempt.signal.throwIfAborted()
-        if (!(await publish(temporary, file, options?.ifAbsent === true)))
+        if (!(await publish(tempPath, file, options?.ifAbsent === true)))
           throw new StoreError('exists', `${key} already exists in ${this.url}`)
       } finally {
-        await fs.unlink(temporary).catch(() => {})
+        await fs.unlink(tempPath).catch(() => {})
       }
       // Another writer may have created a directory on the way and not fsynced it yet.
       await fsyncParents(file, this.#root)
@@ -93,23 +93,23 @@ export class FileStore implements ObjectStore {
     let page: string[] = []
     for (const key of keys) {
       const isDirectory = key.endsWith('/')
-      if (!isDirectory && page.push(key) < PAGE) continue
-      yield* await this.#measure(prefix, page)
+      if (!isDirectory && page.push(key) < FILES_PER_REQUEST) continue
+      yield* await this.#statObjects(prefix, page)
       page = []
       if (isDirectory) yield* this.list(key)
     }
-    yield* await this.#measure(prefix, page)
+    yield* await this.#statObjects(prefix, page)
   }
 
   async delete(keys: readonly string[]): Promise<void> {
-    for (let at = 0; at < keys.length; at += PAGE) {
-      await this.#run('delete', keys[at] ?? '', async ({ signal }) => {
-        const files = keys.slice(at, at + PAGE).map(key => this.#pathOf(key))
+    for (let start = 0; start < keys.length; start += FILES_PER_REQUEST) {
+      await this.#run('delete', keys[start] ?? '', async ({ signal }) => {
+        const files = keys.slice(start, start + FILES_PER_REQUEST).map(key => this.#pathOf(key))
         for (const file of files) {
           signal.throwIfAborted()
           await fs.unlink(file).catch(ignoring('ENOENT'))
         }
-        // A deleted cut must not return after a power loss, because its objects are deleted next.
+        // A deleted restore point must not reappear after a power loss, because its data objects are deleted next.
         for (const directory of new Set(files.map(file => path.dirname(file))))
           await fsyncDirectory(await this.#removeEmpty(directory)).catch(ignoring('ENOENT'))
       })
@@ -125,17 +125,17 @@ export class FileStore implements ObjectStore {
   }
 
   #run<T>(operation: StoreOperation, key: string, work: (attempt: Attempt) => Promise<T>): Promise<T> {
-    const what = `cannot ${operation} ${key === '' ? 'the objects' : key} in ${this.url}`
-    const hung = `${what}: no response within ${DEADLINE_MS / 1000} s. Check the mount and its server`
+    const errorPrefix = `cannot ${operation} ${key === '' ? 'the objects' : key} in ${this.url}`
+    const timeoutMessage = `${errorPrefix}: no response within ${DEADLINE_MS / 1000} s. Check the mount and its server`
     return this.#requests.run(operation, attempt => {
-      attempt.expireIn(DEADLINE_MS, () => new StoreError('unavailable', hung))
+      attempt.expireIn(DEADLINE_MS, () => new StoreError('unavailable', timeoutMessage))
       return withPoolThread(attempt.signal, () => work(attempt)).catch((error: unknown) => {
-        throw explain(what, error)
+        throw toStoreError(errorPrefix, error)
       })
     })
   }
 
-  async #measure(prefix: string, keys: readonly string[]): Promise<StoredObject[]> {
+  async #statObjects(prefix: string, keys: readonly string[]): Promise<StoredObject[]> {
     if (keys.length === 0) return []
     return this.#run('list', prefix, async () => {
       const objects: StoredObject[] = []
@@ -158,12 +158,12 @@ export class FileStore implements ObjectStore {
     return this.#removeEmpty(path.dirname(directory))
   }
 
-  /** Only the claim creates the root: later, a missing root means that its file system is not mounted. */
+  /** Only writing the owner file creates the root directory. Otherwise a missing root means an unmounted volume. */
   async #prepareTemporaryDirectory(key: string): Promise<string> {
-    const directory = path.join(this.#root, TEMPORARY)
+    const directory = path.join(this.#root, TEMP_DIRECTORY)
     const options = { recursive: key === OWNER_KEY, mode: DIRECTORY_MODE }
-    const created = await fs.mkdir(directory, options).catch(ignoring('EEXIST'))
-    if (created !== undefined) await fsyncParents(directory, path.dirname(created))
+    const createdPath = await fs.mkdir(directory, options).catch(ignoring('EEXIST'))
+    if (createdPath !== undefined) await fsyncParents(directory, path.dirname(createdPath))
     if (this.#clock.monotonicMs() < this.#nextCleanMs) return directory
     this.#nextCleanMs = this.#clock.monotonicMs() + STALE_FILE_MS
     for (const name of await fs.readdir(directory)) {
@@ -181,9 +181,9 @@ async function writeDurably(file: string, parts: readonly Uint8Array[]): Promise
   const size = parts.reduce((sum, part) => sum + part.length, 0)
   const handle = await fs.open(file, 'wx', FILE_MODE)
   try {
-    const written = size === 0 ? 0 : (await handle.writev(parts as Uint8Array[])).bytesWritten
-    // A short write hides its cause, such as a full disk, until the next one.
-    if (written < size) await handle.writeFile(Buffer.concat(parts).subarray(written))
+    const writtenBytes = size === 0 ? 0 : (await handle.writev(parts as Uint8Array[])).bytesWritten
+    // A short write reports no error. Writing the remainder reveals the cause, such as a full disk.
+    if (writtenBytes < size) await handle.writeFile(Buffer.concat(parts).subarray(writtenBytes))
     await handle.sync()
     return size
   } finally {
@@ -191,13 +191,13 @@ async function writeDurably(file: string, parts: readonly Uint8Array[]): Promise
   }
 }
 
-/** False: `ifAbsent` is set and the file exists. */
-async function publish(temporary: string, file: string, ifAbsent: boolean): Promise<boolean> {
+/** Moves the temporary file into place. Returns false if `ifAbsent` is set and the file exists. */
+async function publish(tempPath: string, file: string, ifAbsent: boolean): Promise<boolean> {
   for (let retries = 5; ; retries--) {
     try {
       await fs.mkdir(path.dirname(file), { recursive: true, mode: DIRECTORY_MODE })
-      if (ifAbsent) return await linkIfAbsent(temporary, file)
-      await fs.rename(temporary, file)
+      if (ifAbsent) return await linkIfAbsent(tempPath, file)
+      await fs.rename(tempPath, file)
       return true
     } catch (error) {
       // A concurrent delete removes the directory while it is empty.
@@ -206,9 +206,9 @@ async function publish(temporary: string, file: string, ifAbsent: boolean): Prom
   }
 }
 
-async function linkIfAbsent(temporary: string, file: string): Promise<boolean> {
+async function linkIfAbsent(tempPath: string, file: string): Promise<boolean> {
   try {
-    await fs.link(temporary, file)
+    await fs.link(tempPath, file)
     return true
   } catch (error) {
     if (codeOf(error) === 'EEXIST') return false
@@ -216,7 +216,7 @@ async function linkIfAbsent(temporary: string, file: string): Promise<boolean> {
   }
   // The file system has no hard links (exFAT, some SMB and FUSE mounts), so the condition cannot be atomic.
   if ((await fs.stat(file).catch(ignoring('ENOENT'))) !== undefined) return false
-  await fs.rename(temporary, file)
+  await fs.rename(tempPath, file)
   return true
 }
 
@@ -238,10 +238,10 @@ async function fsyncDirectory(directory: string): Promise<void> {
   }
 }
 
-function explain(what: string, cause: unknown): StoreError {
+function toStoreError(errorPrefix: string, cause: unknown): StoreError {
   if (cause instanceof StoreError) return cause
   const code = codeOf(cause)
-  const error = (kind: StoreError['kind'], text: string) => new StoreError(kind, `${what}: ${text}`, { cause })
+  const error = (kind: StoreError['kind'], text: string) => new StoreError(kind, `${errorPrefix}: ${text}`, { cause })
   if (code === 'EACCES' || code === 'EPERM')
     return error('denied', `permission denied (${code}). Give this user read and write access to the directory`)
   if (code === 'EROFS')

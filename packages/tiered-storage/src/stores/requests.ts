@@ -33,7 +33,7 @@ export interface Attempt {
 export class Requests {
   readonly #url: string
   readonly #options: RequestOptions
-  readonly #running = new Set<(error: StoreError) => void>()
+  readonly #inFlightRejects = new Set<(error: StoreError) => void>()
   #isClosed = false
 
   constructor(url: string, options: RequestOptions) {
@@ -45,7 +45,7 @@ export class Requests {
   async run<T>(operation: StoreOperation, send: (attempt: Attempt) => Promise<T>): Promise<T> {
     for (let index = 0; ; index++) {
       try {
-        return await this.#report(operation, index, send)
+        return await this.#runAttempt(operation, index, send)
       } catch (error) {
         const backoffMs = BACKOFF_MS[index]
         if (!(error instanceof TransientError) || backoffMs === undefined) throw error
@@ -56,20 +56,20 @@ export class Requests {
 
   close(): void {
     this.#isClosed = true
-    for (const fail of this.#running) fail(this.#closedError())
+    for (const fail of this.#inFlightRejects) fail(this.#closedError())
   }
 
-  async #report<T>(operation: StoreOperation, index: number, send: (attempt: Attempt) => Promise<T>): Promise<T> {
+  async #runAttempt<T>(operation: StoreOperation, index: number, send: (attempt: Attempt) => Promise<T>): Promise<T> {
     const { clock, onRequest } = this.#options
     const startMs = clock.monotonicMs()
     const controller = new AbortController()
     let timer: ReturnType<Clock['after']> | undefined
-    let isOver = false
+    let isSettled = false
     try {
       const { value, bytes } = await this.#untilClosed(async fail => {
         const expireIn: Attempt['expireIn'] = (ms, error) => {
           timer?.cancel()
-          if (!isOver) timer = clock.after(ms, () => fail(error()))
+          if (!isSettled) timer = clock.after(ms, () => fail(error()))
         }
         const attempt = { index, signal: controller.signal, bytes: 0, expireIn }
         return { value: await send(attempt), bytes: attempt.bytes }
@@ -77,13 +77,13 @@ export class Requests {
       onRequest?.({ operation, outcome: 'ok', bytes, durationMs: clock.monotonicMs() - startMs })
       return value
     } catch (cause) {
-      const error = cause instanceof StoreError ? cause : this.#unexpected(cause)
+      const error = cause instanceof StoreError ? cause : this.#unexpectedError(cause)
       controller.abort(error)
       const outcome = error instanceof TransientError && error.isThrottled ? 'throttled' : error.kind
       if (!this.#isClosed) onRequest?.({ operation, outcome, bytes: 0, durationMs: clock.monotonicMs() - startMs })
       throw error
     } finally {
-      isOver = true
+      isSettled = true
       timer?.cancel()
     }
   }
@@ -97,16 +97,16 @@ export class Requests {
   #untilClosed<T>(work: (fail: (error: StoreError) => void) => Promise<T>): Promise<T> {
     if (this.#isClosed) return Promise.reject(this.#closedError())
     const { promise, resolve, reject } = Promise.withResolvers<T>()
-    this.#running.add(reject)
+    this.#inFlightRejects.add(reject)
     work(reject).then(resolve, reject)
-    return promise.finally(() => this.#running.delete(reject))
+    return promise.finally(() => this.#inFlightRejects.delete(reject))
   }
 
   #closedError(): StoreError {
     return new StoreError('unavailable', `${this.#url} is closed`)
   }
 
-  #unexpected(cause: unknown): StoreError {
+  #unexpectedError(cause: unknown): StoreError {
     return new StoreError('unavailable', `${this.#url}: ${cause instanceof Error ? cause.message : 'failed'}`, {
       cause
     })
@@ -117,7 +117,7 @@ export function isKey(key: string): boolean {
   return key.split('/').every(name => /^[^.\\:\p{Cc}][^\\:\p{Cc}]*$/u.test(name))
 }
 
-/** Keys are also read from stored objects, so one must never lead out of the prefix. */
+/** Rejects a key that could escape the prefix. Keys are untrusted, because some are read from stored objects. */
 export function checkKey(key: string): string {
   if (isKey(key)) return key
   throw new StoreError('corrupt', `${JSON.stringify(key)} is not a valid key`)

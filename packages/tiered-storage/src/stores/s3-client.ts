@@ -9,7 +9,7 @@ import { parseEndpoint, type S3Location } from './store-url.ts'
 
 const DEFAULT_REGION = 'us-east-1'
 const METHODS = { put: 'PUT', get: 'GET', list: 'GET', delete: 'DELETE' } as const
-const CREDENTIALS_MS = 10_000
+const CREDENTIALS_TIMEOUT_MS = 10_000
 
 export interface S3Options extends RequestOptions {
   readonly env: Environment
@@ -35,8 +35,9 @@ export async function readCaBundle(env: Environment): Promise<Buffer | undefined
 }
 
 /** `path` precedes the keys. A custom endpoint uses path style, which needs no wildcard DNS name. */
-export function bucketAddress(bucket: string, region: string, custom?: URL): { endpoint: URL; path: string } {
-  if (custom !== undefined) return { endpoint: custom, path: `${custom.pathname.replace(/\/+$/, '')}/${bucket}` }
+export function bucketAddress(bucket: string, region: string, customEndpoint?: URL): { endpoint: URL; path: string } {
+  if (customEndpoint !== undefined)
+    return { endpoint: customEndpoint, path: `${customEndpoint.pathname.replace(/\/+$/, '')}/${bucket}` }
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`
   // AWS's wildcard certificate does not match a bucket name with dots.
   if (/^[a-z\d-]{3,63}$/.test(bucket)) return { endpoint: new URL(`https://${bucket}.${host}`), path: '' }
@@ -85,14 +86,14 @@ export class S3Client {
     const { operation } = request
     const what = `cannot ${operation} ${request.subject} in ${this.#location.url}`
     const message = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
-    attempt.expireIn(CREDENTIALS_MS, () => new StoreError('unavailable', message))
+    attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
     const region = this.#region
     const { endpoint, path } = bucketAddress(this.#location.bucket, region, this.#endpoint)
     const target = { endpoint, region, credentials, operation, what, wallMs: this.#clock.wallMs() }
-    const full = `${path}${request.path}`.replace(/^\?/, '/?')
-    const httpRequest = { ...request, method: METHODS[operation], path: full }
+    const fullPath = `${path}${request.path}`.replace(/^\?/, '/?')
+    const httpRequest = { ...request, method: METHODS[operation], path: fullPath }
     const response = await this.#http.send(target, httpRequest, attempt, what).catch((error: Error) => {
       throw networkError(error, target)
     })
@@ -101,7 +102,7 @@ export class S3Client {
     throw this.#adaptTo(response, region) ? new TransientError(error.message) : error
   }
 
-  /** True: a retry can succeed, with the bucket's region or with new credentials. */
+  /** Switches to the bucket's region or discards expired credentials. Returns true if a retry can then succeed. */
   #adaptTo(response: HttpResponse, usedRegion: string): boolean {
     if (errorCodeOf(response) === 'ExpiredToken') return this.#credentials.discard()
     const region = this.#isRegionConfigured ? undefined : otherRegionOf(response, usedRegion)

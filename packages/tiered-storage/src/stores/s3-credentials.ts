@@ -4,7 +4,7 @@ import type { RequestOptions } from './requests.ts'
 
 /** Temporary credentials are refreshed this long before they expire, and others this often. */
 const REFRESH_MS = 5 * 60_000
-/** A lookup that failed or hangs is not repeated sooner while the previous credentials are valid. */
+/** The minimum interval between lookups after one has failed or hung. */
 const RETRY_MS = 10_000
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -18,8 +18,8 @@ export interface Credentials {
 
 export class CredentialSource {
   readonly #clock: RequestOptions['clock']
-  readonly #fixed: Credentials | undefined
-  #current: Credentials | undefined
+  readonly #staticCredentials: Credentials | undefined
+  #cachedCredentials: Credentials | undefined
   #lookup: Promise<Credentials> | undefined
   #nextLookupMs = Number.NEGATIVE_INFINITY
 
@@ -31,38 +31,38 @@ export class CredentialSource {
     const accessKeyId = read('AWS_ACCESS_KEY_ID')
     const secretAccessKey = read('AWS_SECRET_ACCESS_KEY')
     if (accessKeyId !== undefined && secretAccessKey !== undefined)
-      this.#fixed = { accessKeyId, secretAccessKey, sessionToken: read('AWS_SESSION_TOKEN') ?? '' }
+      this.#staticCredentials = { accessKeyId, secretAccessKey, sessionToken: read('AWS_SESSION_TOKEN') ?? '' }
     else if (accessKeyId !== secretAccessKey)
       throw new StoreError('misconfigured', 'set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither')
   }
 
   /** Waits for a lookup only if there are no valid credentials. */
   async get(): Promise<Credentials> {
-    if (this.#fixed !== undefined) return this.#fixed
-    const current = this.#current
-    const isValid = current !== undefined && this.#remainingMs(current) > 0
+    if (this.#staticCredentials !== undefined) return this.#staticCredentials
+    const cachedCredentials = this.#cachedCredentials
+    const isValid = cachedCredentials !== undefined && this.#remainingMs(cachedCredentials) > 0
     const isDue = this.#clock.monotonicMs() >= this.#nextLookupMs
-    if (isValid && !isDue) return current
+    if (isValid && !isDue) return cachedCredentials
     const lookup = (isDue ? undefined : this.#lookup) ?? this.#refresh()
-    return isValid ? current : lookup
+    return isValid ? cachedCredentials : lookup
   }
 
-  /** Forgets credentials that the store has rejected as expired. False: there cannot be newer ones. */
+  /** Discards credentials that the store rejected as expired. Returns false if they cannot be refreshed. */
   discard(): boolean {
-    this.#current = undefined
-    return this.#fixed === undefined
+    this.#cachedCredentials = undefined
+    return this.#staticCredentials === undefined
   }
 
   #refresh(): Promise<Credentials> {
     this.#nextLookupMs = this.#clock.monotonicMs() + RETRY_MS
-    const lookup = lookUp().then(found => {
-      const validMs = found.expiration === undefined ? REFRESH_MS : this.#remainingMs(found) - REFRESH_MS
+    const lookup = lookUp().then(credentials => {
+      const validMs = credentials.expiration === undefined ? REFRESH_MS : this.#remainingMs(credentials) - REFRESH_MS
       this.#nextLookupMs = this.#clock.monotonicMs() + Math.max(validMs, RETRY_MS)
-      this.#current = found
+      this.#cachedCredentials = credentials
       if (this.#lookup === lookup) this.#lookup = undefined
-      return found
+      return credentials
     })
-    // A refresh in the background has no caller.
+    // Prevent an unhandled rejection: no caller awaits a background refresh.
     lookup.catch(() => {})
     this.#lookup = lookup
     return lookup

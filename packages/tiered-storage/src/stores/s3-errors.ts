@@ -22,7 +22,7 @@ const PERMISSIONS: Readonly<Record<StoreOperation, string>> = {
   delete: 's3:DeleteObject on the prefix'
 }
 
-const BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
+const ERRORS_BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
   ['NoSuchKey', ['not-found', 'the object does not exist']],
   ['NoSuchBucket', ['misconfigured', 'the bucket does not exist. Create it, or correct the bucket or the endpoint']],
   ['InvalidBucketName', ['misconfigured', 'the bucket name is invalid. Correct the URL']],
@@ -38,15 +38,15 @@ const BY_CODE = new Map<string, readonly [StoreErrorKind, string]>([
 /** For stores and proxies that send no error code. */
 const CODE_BY_STATUS: Readonly<Record<number, string>> = { 412: 'PreconditionFailed', 416: 'InvalidRange' }
 /** `BadDigest`: the body was corrupted in transit. `InternalError` can come with status 200. */
-const TRANSIENT =
+const TRANSIENT_CODES =
   /^(InternalError|BadDigest|IncompleteBody|RequestTimeout|ConditionalRequestConflict|OperationAborted)$/
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
 
 /** The text of the first element with this name. */
 export function xmlText(xml: string, name: string): string | undefined {
   const text = new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1]
-  return text?.replace(/&(?:#(\d{1,6}|x[\da-f]{1,5})|(\w+));/gi, (whole, number?: string, entity?: string) =>
-    number === undefined ? (ENTITIES[entity ?? ''] ?? whole) : String.fromCodePoint(Number(`0${number}`))
+  return text?.replace(/&(?:#(\d{1,6}|x[\da-f]{1,5})|(\w+));/gi, (match, number?: string, entity?: string) =>
+    number === undefined ? (ENTITIES[entity ?? ''] ?? match) : String.fromCodePoint(Number(`0${number}`))
   )
 }
 
@@ -58,39 +58,39 @@ export function errorCodeOf({ body, status }: HttpResponse): string | undefined 
 export function otherRegionOf(response: HttpResponse, region: string): string | undefined {
   if (![301, 307, 400].includes(response.status)) return undefined
   const text = response.body.toString('utf8', 0, 4096)
-  const named = [
+  const candidates = [
     response.headers['x-amz-bucket-region'],
     /expecting '([\w-]+)'/.exec(xmlText(text, 'Message') ?? '')?.[1],
     xmlText(text, 'Region')
   ]
-  return named.map(name => String(name ?? '')).find(name => /^[\w-]{1,64}$/.test(name) && name !== region)
+  return candidates.map(name => String(name ?? '')).find(name => /^[\w-]{1,64}$/.test(name) && name !== region)
 }
 
-export function responseError(response: HttpResponse, failed: FailedRequest): StoreError {
+export function responseError(response: HttpResponse, request: FailedRequest): StoreError {
   const { status } = response
-  const { what, region, endpoint } = failed
+  const { what, region, endpoint } = request
   const code = errorCodeOf(response)
   const describe = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
   const misconfigured = (text: string): StoreError => new StoreError('misconfigured', describe(text))
-  const actual = otherRegionOf(response, region)
-  if (actual !== undefined)
-    return misconfigured(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
-  const [kind, text] = BY_CODE.get(code ?? '') ?? []
+  const bucketRegion = otherRegionOf(response, region)
+  if (bucketRegion !== undefined)
+    return misconfigured(`the region is ${bucketRegion}, not ${region}. Put region=${bucketRegion} in the URL`)
+  const [kind, text] = ERRORS_BY_CODE.get(code ?? '') ?? []
   if (kind !== undefined) return new StoreError(kind, describe(text ?? ''))
-  if (code === 'RequestTimeTooSkewed') return misconfigured(skewOf(response, failed.wallMs))
+  if (code === 'RequestTimeTooSkewed') return misconfigured(skewOf(response, request.wallMs))
   if (status === 503 || status === 429 || code === 'SlowDown')
     return new TransientError(describe('the store is throttling requests or is overloaded'), true)
-  const detail = messageOf(response, failed)
+  const detail = messageOf(response, request)
   if (status === 501)
     return new NotImplemented('misconfigured', describe(`the store does not support the request${detail}`))
-  if (status >= 500 || status === 408 || TRANSIENT.test(code ?? ''))
+  if (status >= 500 || status === 408 || TRANSIENT_CODES.test(code ?? ''))
     return new TransientError(describe(`the store failed${detail}`))
   if (code === undefined) {
     const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
     return misconfigured(`${endpoint.origin} did not respond as an S3 API. ${remedy}`)
   }
   if (status === 403 || status === 401)
-    return new AccessDenied('denied', describe(`access is denied${detail}. Grant ${PERMISSIONS[failed.operation]}`))
+    return new AccessDenied('denied', describe(`access is denied${detail}. Grant ${PERMISSIONS[request.operation]}`))
   return misconfigured(`the store rejected the request${detail}. Check the endpoint and bucket`)
 }
 
@@ -122,7 +122,7 @@ function skewOf({ headers }: HttpResponse, wallMs: number): string {
   return `this machine's clock ${skew} the store's. Synchronize both with NTP`
 }
 
-/** The store's own explanation, which may quote the request's credentials. */
+/** The store's error message, with any credentials that it quotes redacted. */
 function messageOf({ body }: HttpResponse, { credentials }: FailedRequest): string {
   let message = xmlText(body.toString('utf8', 0, 16_384), 'Message') ?? ''
   for (const secret of [credentials.sessionToken, credentials.secretAccessKey, credentials.accessKeyId])

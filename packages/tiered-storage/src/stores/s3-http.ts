@@ -8,7 +8,7 @@ import type { Credentials, Environment } from './s3-credentials.ts'
 
 /** How long the first attempt waits for an unresponsive store. It doubles with each retry. */
 const IDLE_TIMEOUT_MS = 2_000
-/** A slower transfer fails: 128 KiB/s. */
+/** The minimum transfer rate, 128 KiB/s. A slower transfer times out. */
 const MIN_BYTES_PER_MS = 131
 /** A request body is written in slices of this size, each with its own deadline. */
 const SLICE_BYTES = 1024 * 1024
@@ -18,7 +18,7 @@ const IDLE_CONNECTION_MS = 4_000
 
 export interface HttpRequest {
   readonly method: 'GET' | 'PUT' | 'DELETE'
-  /** Percent-encoded, with the query. */
+  /** The percent-encoded path, including the query string. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: readonly Uint8Array[]
@@ -43,17 +43,17 @@ export class S3Http {
   readonly #transport: typeof http | typeof https
   readonly #pool: http.Agent
   /** A retry gets a new connection, because the pooled ones may lead to the same failing server. */
-  readonly #unpooled: http.Agent
+  readonly #retryAgent: http.Agent
 
   constructor(options: { isTls: boolean; ca: Buffer | undefined; env: Environment; clock: RequestOptions['clock'] }) {
     const { isTls, ca, env, clock } = options
-    const shared = { ...(ca && { ca }), ...(env['NODE_USE_ENV_PROXY'] === '1' && { proxyEnv: env }) }
+    const agentOptions = { ...(ca && { ca }), ...(env['NODE_USE_ENV_PROXY'] === '1' && { proxyEnv: env }) }
     this.#clock = clock
     this.#transport = isTls ? https : http
-    this.#pool = new this.#transport.Agent({ ...shared, keepAlive: true, timeout: IDLE_CONNECTION_MS })
-    this.#unpooled = new this.#transport.Agent(shared)
+    this.#pool = new this.#transport.Agent({ ...agentOptions, keepAlive: true, timeout: IDLE_CONNECTION_MS })
+    this.#retryAgent = new this.#transport.Agent(agentOptions)
     // The handshake with a proxy reads the socket as a stream.
-    if (!('proxyEnv' in shared)) readIntoOneBuffer(this.#pool)
+    if (!('proxyEnv' in agentOptions)) readIntoOneBuffer(this.#pool)
   }
 
   /** Rejects with Node's error. `what` begins the message of a timeout. */
@@ -65,7 +65,7 @@ export class S3Http {
     const timeout = () => new TransientError(`${what}: ${advice}`)
     const awaitSlice = (): void =>
       attempt.expireIn(idleTimeoutMs + Math.min(sizeOf(body), SLICE_BYTES) / MIN_BYTES_PER_MS, timeout)
-    const agent = attempt.index === 0 ? this.#pool : this.#unpooled
+    const agent = attempt.index === 0 ? this.#pool : this.#retryAgent
     const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
     const outgoing = this.#transport.request(target.endpoint, options)
     const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
@@ -82,27 +82,27 @@ export class S3Http {
       attempt.expireIn(idleTimeoutMs, timeout)
     }
     onProgress(0)
-    const received = await readBody(incoming, status === 200 ? request.range : undefined, onProgress)
-    attempt.bytes = method === 'PUT' ? sizeOf(body) : received.length
-    return { status, headers, body: received }
+    const responseBody = await readBody(incoming, status === 200 ? request.range : undefined, onProgress)
+    attempt.bytes = method === 'PUT' ? sizeOf(body) : responseBody.length
+    return { status, headers, body: responseBody }
   }
 
   close(): void {
     this.#pool.destroy()
-    this.#unpooled.destroy()
+    this.#retryAgent.destroy()
   }
 
-  #sign({ endpoint, region, credentials }: Target, { method, path, body, range, headers: given }: HttpRequest) {
+  #sign({ endpoint, region, credentials }: Target, { method, path, body, range, headers: extraHeaders }: HttpRequest) {
     const headers = {
-      ...given,
+      ...extraHeaders,
       // The signature covers Content-MD5, which covers the body, so a second hash would add nothing.
       ...(body && { 'Content-Length': String(sizeOf(body)), 'X-Amz-Content-Sha256': 'UNSIGNED-PAYLOAD' }),
       ...(range && { Range: `bytes=${range.start}-${range.start + range.length - 1}` }),
       'X-Amz-Date': new Date(this.#clock.wallMs()).toISOString().replace(/[:-]|\.\d+/g, ''),
       'User-Agent': 'streambus'
     }
-    const signed = aws4.sign({ service: 's3', host: endpoint.host, region, method, path, headers }, credentials)
-    return { path: signed.path, headers: signed.headers }
+    const signedRequest = aws4.sign({ service: 's3', host: endpoint.host, region, method, path, headers }, credentials)
+    return { path: signedRequest.path, headers: signedRequest.headers }
   }
 }
 
@@ -129,8 +129,8 @@ async function writeBody(outgoing: http.ClientRequest, body: readonly Uint8Array
   let queuedBytes = 0
   onProgress()
   for (const part of body) {
-    for (let at = 0; at < part.length; at += SLICE_BYTES) {
-      const slice = part.subarray(at, at + SLICE_BYTES)
+    for (let start = 0; start < part.length; start += SLICE_BYTES) {
+      const slice = part.subarray(start, start + SLICE_BYTES)
       queuedBytes += slice.length
       if (queuedBytes < SLICE_BYTES) outgoing.write(slice)
       else {
@@ -151,22 +151,23 @@ function readBody(
   onProgress: (bytes: number) => void
 ): Promise<Buffer> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
-  const declared = Number(incoming.headers['content-length'])
-  const { start, length } = window ?? { start: 0, length: declared }
-  const whole = length <= MAX_RESPONSE_BYTES ? Buffer.allocUnsafeSlow(length) : undefined
+  const contentLength = Number(incoming.headers['content-length'])
+  const { start, length } = window ?? { start: 0, length: contentLength }
+  const buffer = length <= MAX_RESPONSE_BYTES ? Buffer.allocUnsafeSlow(length) : undefined
   const chunks: Buffer[] = []
   let position = 0
-  let filled = 0
+  let filledBytes = 0
   incoming.on('data', (chunk: Buffer) => {
-    if (whole === undefined) chunks.push(chunk)
-    else if (position + chunk.length > start) filled += chunk.copy(whole, filled, Math.max(start - position, 0))
+    if (buffer === undefined) chunks.push(chunk)
+    else if (position + chunk.length > start)
+      filledBytes += chunk.copy(buffer, filledBytes, Math.max(start - position, 0))
     position += chunk.length
     onProgress(position)
-    if (whole === undefined && position > MAX_RESPONSE_BYTES) incoming.destroy(new Error('the response exceeds 1 GiB'))
-    if (whole === undefined || filled < length || position === declared) return
-    resolve(whole)
+    if (buffer === undefined && position > MAX_RESPONSE_BYTES) incoming.destroy(new Error('the response exceeds 1 GiB'))
+    if (buffer === undefined || filledBytes < length || position === contentLength) return
+    resolve(buffer)
     incoming.destroy()
   })
-  incoming.on('end', () => resolve(whole?.subarray(0, filled) ?? Buffer.concat(chunks))).on('error', reject)
+  incoming.on('end', () => resolve(buffer?.subarray(0, filledBytes) ?? Buffer.concat(chunks))).on('error', reject)
   return promise
 }

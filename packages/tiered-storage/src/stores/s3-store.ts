@@ -32,11 +32,11 @@ class S3Store implements ObjectStore {
 
   async put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void> {
     const headers = { 'Content-MD5': await md5(parts), 'Content-Type': 'application/octet-stream' }
-    const send = async (extra?: Record<string, string>): Promise<void> => {
+    const send = async (extraHeaders?: Record<string, string>): Promise<void> => {
       await this.#client.send({
         ...this.#object(key),
         operation: 'put',
-        headers: { ...headers, ...extra },
+        headers: { ...headers, ...extraHeaders },
         body: parts,
         isExpected: response => response.headers.etag !== undefined && errorCodeOf(response) === undefined
       })
@@ -69,19 +69,19 @@ class S3Store implements ObjectStore {
       // Consoles create empty objects as folder markers.
       yield* this.#objectsIn(xml).filter(({ key }) => isKey(key))
       if (xmlText(xml, 'IsTruncated') !== 'true') return
-      const next = xmlText(xml, 'NextContinuationToken')
-      if (!next || next === token)
+      const nextToken = xmlText(xml, 'NextContinuationToken')
+      if (!nextToken || nextToken === token)
         throw new StoreError('misconfigured', `${this.url} cannot be listed completely: the store needs ListObjectsV2`)
-      token = next
+      token = nextToken
     }
   }
 
-  /** Bulk delete is missing from some stores, and S3 does not bill single DELETEs. */
+  /** Deletes each key with its own request: some stores lack bulk delete, and S3 does not bill DELETEs. */
   async delete(keys: readonly string[]): Promise<void> {
-    const remaining = keys.toReversed()
+    const remainingKeys = keys.toReversed()
     const errors: unknown[] = []
     const work = async (): Promise<void> => {
-      for (let key = remaining.pop(); key !== undefined && errors.length === 0; key = remaining.pop()) {
+      for (let key = remainingKeys.pop(); key !== undefined && errors.length === 0; key = remainingKeys.pop()) {
         try {
           await this.#client.send({ ...this.#object(key), operation: 'delete', isExpected: isNotHtml })
         } catch (error) {
@@ -112,7 +112,7 @@ class S3Store implements ObjectStore {
     }
   }
 
-  /** Null: the object does not exist. A GET, because the response to a HEAD has no error code. */
+  /** The object's writer id, or null if it does not exist. Uses GET, because a HEAD response has no error code. */
   async #writerOf(key: string): Promise<string | null> {
     try {
       return String((await this.#download(key, { start: 0, length: 1 })).headers[WRITER_HEADER])
@@ -146,14 +146,14 @@ class S3Store implements ObjectStore {
 
 async function md5(parts: readonly Uint8Array[]): Promise<string> {
   const hash = createHash('md5')
-  let sinceTurn = 0
+  let bytesSinceYield = 0
   for (const part of parts) {
-    for (let at = 0; at < part.length; at += HASH_SLICE_BYTES) {
-      const slice = part.subarray(at, at + HASH_SLICE_BYTES)
+    for (let start = 0; start < part.length; start += HASH_SLICE_BYTES) {
+      const slice = part.subarray(start, start + HASH_SLICE_BYTES)
       hash.update(slice)
-      sinceTurn += slice.length
-      if (sinceTurn < HASH_SLICE_BYTES) continue
-      sinceTurn = 0
+      bytesSinceYield += slice.length
+      if (bytesSinceYield < HASH_SLICE_BYTES) continue
+      bytesSinceYield = 0
       await nextTurn()
     }
   }

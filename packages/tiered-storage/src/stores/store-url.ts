@@ -26,7 +26,7 @@ const NO_CREDENTIALS = 'must not contain credentials: set AWS_ACCESS_KEY_ID and 
 export function parseStoreUrl(text: string): FileLocation | S3Location {
   if (/^s3:\/\//i.test(text)) return parseS3(text)
   if (/^file:\/\//i.test(text)) return parseFile(text)
-  throw malformed(`is not supported: ${FORMS}`)
+  throw urlError(`is not supported: ${FORMS}`)
 }
 
 /** Equal for URLs that differ only in spelling, such as a trailing slash. Throws a `misconfigured` StoreError. */
@@ -34,7 +34,7 @@ export function canonicalStoreUrl(text: string): string {
   return parseStoreUrl(text).url
 }
 
-/** `source` names where the text came from. */
+/** Parses an HTTP(S) endpoint. `source` names the setting in error messages. */
 export function parseEndpoint(text: string, source: string): URL {
   if (text.includes('@')) throw new StoreError('misconfigured', `${source} ${NO_CREDENTIALS}`)
   const url = URL.parse(text)
@@ -51,48 +51,48 @@ export function encodePath(text: string): string {
 }
 
 function parseFile(text: string): FileLocation {
-  if (/^file:\/\/[^/]*@/i.test(text)) throw malformed('must not contain credentials')
-  if (/[?#]/.test(text)) throw malformed('of a directory takes no parameters: write ? as %3F and # as %23')
+  if (/^file:\/\/[^/]*@/i.test(text)) throw urlError('must not contain credentials')
+  if (/[?#]/.test(text)) throw urlError('of a directory takes no parameters: write ? as %3F and # as %23')
   try {
     const directory = path.resolve(fileURLToPath(text))
     if (directory !== path.dirname(directory)) return { kind: 'file', url: pathToFileURL(directory).href, directory }
   } catch {
     // Reported below.
   }
-  throw malformed('needs an absolute directory below the root, as in file:///mnt/streambus or file:///D:/streambus')
+  throw urlError('needs an absolute directory below the root, as in file:///mnt/streambus or file:///D:/streambus')
 }
 
 function parseS3(text: string): S3Location {
-  if (text.includes('@')) throw malformed(NO_CREDENTIALS)
-  const [, bucket = '', encoded = '', query = ''] =
+  if (text.includes('@')) throw urlError(NO_CREDENTIALS)
+  const [, bucket = '', encodedPath = '', query = ''] =
     /^s3:\/\/([\w.-]{3,255})(\/[^?#]*)?(?:\?([^#]*))?$/i.exec(text) ?? []
-  if (bucket === '') throw malformed(`has no valid bucket name, or contains #: ${FORMS}`)
+  if (bucket === '') throw urlError(`has no valid bucket name, or contains #: ${FORMS}`)
   const parameters = new URLSearchParams(query)
   const names = [...parameters.keys()]
   if (names.some(name => name !== 'endpoint' && name !== 'region') || new Set(names).size < names.length)
-    throw malformed(`takes only the parameters endpoint and region, once each, and ${NO_CREDENTIALS}`)
+    throw urlError(`takes only the parameters endpoint and region, once each, and ${NO_CREDENTIALS}`)
   const region = parameters.get('region') ?? undefined
-  if (region !== undefined && !/^[\w-]+$/.test(region)) throw malformed('needs a region such as eu-west-1')
-  const given = parameters.get('endpoint')
-  const endpoint = given === null ? undefined : parseEndpoint(given, "the endpoint in the store's URL")
-  const prefix = parsePrefix(encoded)
-  const canonical = [endpoint && `endpoint=${endpoint.href.replace(/\/$/, '')}`, region && `region=${region}`]
-  const search = canonical.filter(parameter => parameter !== undefined).join('&')
+  if (region !== undefined && !/^[\w-]+$/.test(region)) throw urlError('needs a region such as eu-west-1')
+  const endpointText = parameters.get('endpoint')
+  const endpoint = endpointText === null ? undefined : parseEndpoint(endpointText, "the endpoint in the store's URL")
+  const prefix = parsePrefix(encodedPath)
+  const queryParts = [endpoint && `endpoint=${endpoint.href.replace(/\/$/, '')}`, region && `region=${region}`]
+  const search = queryParts.filter(parameter => parameter !== undefined).join('&')
   const url = `s3://${bucket}${encodePath(`/${prefix}`.slice(0, -1))}${search === '' ? '' : '?'}${search}`
   return { kind: 's3', url, bucket, prefix, endpoint, region }
 }
 
-function parsePrefix(encoded: string): string {
+function parsePrefix(encodedPath: string): string {
   try {
-    const names = decodeURIComponent(encoded).split('/')
+    const names = decodeURIComponent(encodedPath).split('/')
     if (!names.some(name => /^\.\.?$|\p{Cc}/u.test(name)))
       return names.map(name => (name === '' ? '' : `${name}/`)).join('')
   } catch {
     // Reported below.
   }
-  throw malformed('has an invalid prefix: write % as %25, and leave out . and .. and control characters')
+  throw urlError('has an invalid prefix: write % as %25, and leave out . and .. and control characters')
 }
 
-function malformed(problem: string): StoreError {
+function urlError(problem: string): StoreError {
   return new StoreError('misconfigured', `the store's URL ${problem}`)
 }

@@ -60,9 +60,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
     },
     resynced(replica, logEndOffset) {
       const fields = { event: 'replica_resynced', ...partitionFields(replica), log_end_offset: logEndOffset }
-      const [key, message] = replica.isBelowPurgedOffset
-        ? ['copy restarted', COPY_RESTARTED]
-        : ['resynced', RESYNCED]
+      const [key, message] = replica.isBelowPurgedOffset ? ['copy restarted', COPY_RESTARTED] : ['resynced', RESYNCED]
       repeated.write(key, { log, level: 'warn', message, fields })
     },
     saved(replica, fromOffset, directory) {

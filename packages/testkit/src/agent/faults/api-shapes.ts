@@ -86,10 +86,10 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
   DeleteShareGroupOffsets: byTopic('topics', 'responses')
 }
 
-const PLAIN: ApiShape = {}
+const DEFAULT_SHAPE: ApiShape = {}
 
 export function shapeOf(api: string, version: number): ApiShape {
-  const shape = SHAPES[api as ApiName] ?? PLAIN
+  const shape = SHAPES[api as ApiName] ?? DEFAULT_SHAPE
   return typeof shape === 'function' ? shape(version) : shape
 }
 
@@ -120,16 +120,22 @@ export function entriesAt(struct: Struct, path: readonly string[] = []): readonl
 
 /** A copy whose innermost list of `path` has only the entries that pass `keep`. */
 export function filterAt(struct: Struct, path: readonly string[], keep: (entry: unknown) => boolean): Struct {
-  const [name = '', ...inner] = path
+  const [name = '', ...innerPath] = path
   if (struct[name] === null) return struct
   const list = listOf(struct, name)
-  return { ...struct, [name]: inner.length === 0 ? list.filter(keep) : list.map(entry => filterAt(entry, inner, keep)) }
+  return {
+    ...struct,
+    [name]: innerPath.length === 0 ? list.filter(keep) : list.map(entry => filterAt(entry, innerPath, keep))
+  }
 }
 
 /** A copy of `first` whose innermost list of `path` also has the entries of `second`. Outer lists must correspond. */
 export function concatAt(first: Struct, second: Struct, path: readonly string[]): Struct {
-  const [name = '', ...inner] = path
-  const [own, added] = [listOf(first, name), listOf(second, name)]
-  if (inner.length === 0) return { ...first, [name]: [...own, ...added] }
-  return { ...first, [name]: own.map((entry, at) => concatAt(entry, added[at] ?? {}, inner)) }
+  const [name = '', ...innerPath] = path
+  const [firstEntries, secondEntries] = [listOf(first, name), listOf(second, name)]
+  if (innerPath.length === 0) return { ...first, [name]: [...firstEntries, ...secondEntries] }
+  return {
+    ...first,
+    [name]: firstEntries.map((entry, index) => concatAt(entry, secondEntries[index] ?? {}, innerPath))
+  }
 }

@@ -10,7 +10,7 @@ export interface CoordinatorKey {
   readonly key: string
 }
 
-/** The state according to this broker's metadata. */
+/** The cluster's voters and brokers, according to this broker's metadata. */
 export interface BrokerState {
   readonly nodeId: number
   readonly voters: readonly number[]
@@ -21,7 +21,7 @@ export interface BrokerState {
   }[]
 }
 
-/** The state according to this broker's metadata. */
+/** A partition's leader and replicas, according to this broker's metadata. */
 export interface PartitionState {
   readonly leader: number
   readonly partitionEpoch: number
@@ -49,9 +49,9 @@ export function clusterFaultCommands(context: AgentContext) {
     },
     async partitionState(topic: string, partition: number): Promise<PartitionState | null> {
       const { controller, partitions } = parts()
-      const found = controller.image.topicByName(topic)?.partitions[partition]
-      if (found === undefined) return null
-      const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = found
+      const partitionMetadata = controller.image.topicByName(topic)?.partitions[partition]
+      if (partitionMetadata === undefined) return null
+      const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = partitionMetadata
       const isLocalLeader = typeof partitions.leader(topic, partition) !== 'string'
       const isReassigning = adding.length + removing.length > 0
       return { leader, partitionEpoch, replicas, isr, isReassigning, isLocalLeader }
@@ -60,8 +60,8 @@ export function clusterFaultCommands(context: AgentContext) {
     async electFirst(topic: string, partition: number, replicas: readonly number[]): Promise<string> {
       const { send } = admin()
       const topics = [{ name: topic, partitions: [{ partitionIndex: partition, replicas }] }]
-      const reordered = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
-      const problem = reordered.errorCode || reordered.responses[0]?.partitions[0]?.errorCode
+      const reassignment = await send(alterPartitionReassignmentsApi, { timeoutMs: TIMEOUT_MS, topics })
+      const problem = reassignment.errorCode || reassignment.responses[0]?.partitions[0]?.errorCode
       if (problem) return `the reassignment failed with ${errorByCode(problem).name}`
       const topicPartitions = [{ topic, partitions: [partition] }]
       const request = { electionType: PREFERRED_ELECTION, topicPartitions, timeoutMs: TIMEOUT_MS }
@@ -74,7 +74,7 @@ export function clusterFaultCommands(context: AgentContext) {
 
 function coordinatorCommands({ parts }: AgentContext) {
   return {
-    /** Creates the internal topic if necessary; null if that fails. */
+    /** Finds the key's internal topic partition. Creates the topic if needed, and returns null if that fails. */
     async coordinatorPartition({ type, key }: CoordinatorKey) {
       const { topic, runtime } = parts().coordinators[type]
       await topic.ensure()
@@ -119,7 +119,7 @@ function coordinatorCommands({ parts }: AgentContext) {
         const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
         return { records: [{ kind: 'consumer-group', groupId, value }], response: true }
       }),
-    /** False if the transactional id is unknown. Rejects while its open transaction is being aborted. */
+    /** Fences a producer. False if the id is unknown. Rejects while an open transaction is being aborted. */
     async fence(transactionalId: string) {
       const { coordinator } = parts().coordinators.transactions
       const transaction = await coordinator.describe(transactionalId)

@@ -13,7 +13,7 @@ export interface Failure {
 const ERROR_FIELDS: ReadonlySet<string> = new Set(['errorCode', 'partitionErrorCode'])
 
 /** The fields that identify an entry of a response, each with its possible names in the request. */
-const KEYS: Readonly<Record<string, readonly string[]>> = {
+const KEY_FIELDS: Readonly<Record<string, readonly string[]>> = {
   name: ['name'],
   topic: ['topic'],
   topicName: ['name', 'topicName'],
@@ -32,8 +32,8 @@ const KEYS: Readonly<Record<string, readonly string[]>> = {
   entity: ['entity']
 }
 
-/** Numbers for which 0 would be a valid value. Kafka sends −1 with an error. */
-const UNKNOWN_NUMBER = /(offset|watermark|epoch|generationId|nodeId|producerId|port|timestamp)$/i
+/** Matches numeric fields that Kafka sets to −1 in an error response, because 0 would be a valid value. */
+const MINUS_ONE_FIELDS = /(offset|watermark|epoch|generationId|nodeId|producerId|port|timestamp)$/i
 
 const SHARE_SESSION_ERRORS: readonly ErrorName[] = [
   'SHARE_SESSION_NOT_FOUND',
@@ -64,12 +64,12 @@ export function errorResponse(request: Struct, failure: Failure): Struct {
 
 /** `source` is the request, or its entry that this structure responds to: a structure, a name or an index. */
 function errorStruct(
-  all: readonly FieldSpec[],
+  allFields: readonly FieldSpec[],
   source: unknown,
   failure: Failure & { readonly lists: NonNullable<ApiShape['lists']> }
 ): Struct {
   const { version, error, isPerTopic, lists } = failure
-  const fields = all.filter(({ versions }) => version >= versions.min && version <= versions.max)
+  const fields = allFields.filter(({ versions }) => version >= versions.min && version <= versions.max)
   const entriesOf = ({ name }: FieldSpec): readonly unknown[] | undefined => {
     const list = lists[name]
     if (list === undefined || typeof source !== 'object') return undefined
@@ -83,10 +83,10 @@ function errorStruct(
     if (name === 'errorMessage') return carriesError ? `${Errors[error].message} (injected by the testkit)` : null
     const entries = carriesError ? undefined : entriesOf(field)
     if (entries && type.kind === 'array' && type.element.kind === 'struct') {
-      const inner = type.element.fields
-      return entries.map(entry => errorStruct(inner, entry, failure))
+      const entryFields = type.element.fields
+      return entries.map(entry => errorStruct(entryFields, entry, failure))
     }
-    const isEntry = all !== failure.api.response.fields
+    const isEntry = allFields !== failure.api.response.fields
     const key = isEntry ? keyOf(field, source) : undefined
     return key === undefined ? emptyValue(field, version) : key
   }
@@ -94,15 +94,16 @@ function errorStruct(
 }
 
 function keyOf({ name, type }: FieldSpec, source: unknown): unknown {
-  const names = KEYS[name]
+  const names = KEY_FIELDS[name]
   if (names === undefined) return undefined
-  if (typeof source === 'object') return names.map(each => (source as Struct)[each]).find(key => key !== undefined)
+  if (typeof source === 'object')
+    return names.map(fieldName => (source as Struct)[fieldName]).find(key => key !== undefined)
   return type.kind === (typeof source === 'string' ? 'string' : 'int32') ? source : undefined
 }
 
 function emptyValue({ name, type, fallback, nullable }: FieldSpec, version: number): unknown {
   if (type.kind === 'records') return Buffer.alloc(0)
-  if (fallback === 0 && UNKNOWN_NUMBER.test(name)) return -1
+  if (fallback === 0 && MINUS_ONE_FIELDS.test(name)) return -1
   const isNullable = version >= nullable.min && version <= nullable.max
   return fallback === null && type.kind === 'string' && !isNullable ? '' : fallback
 }

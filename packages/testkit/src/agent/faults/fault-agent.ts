@@ -79,7 +79,7 @@ export class FaultAgent {
     this.#requests.isIntercepted = state.isIntercepted
     if (state.logGeneration !== this.#logGeneration) this.#log = new BrokerRequestLog()
     this.#logGeneration = state.logGeneration
-    this.#links.setUnreachable(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))
+    this.#links.setUnreachable(new Map([...state.addresses].filter(([peerId]) => !canReach(state, nodeId, peerId))))
     const isFilled = state.fullDisks.some(nodeIds => nodeIds?.includes(nodeId) ?? true)
     if (isFilled === this.#disk.isFilled) return
     this.#disk.isFilled = isFilled

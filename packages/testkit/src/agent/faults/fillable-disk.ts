@@ -14,20 +14,20 @@ export class DiskFiller {
   }
 
   wrap(disk: Disk): Disk {
-    const removing = (path: string, sizeOf: typeof fileBytes, remove: () => void): void => {
+    const removeAndFree = (path: string, sizeOf: typeof fileBytes, remove: () => void): void => {
       const freedBytes = this.isFilled ? sizeOf(disk, path) : 0
       remove()
       if (this.#freeBytes !== null) this.#freeBytes += freedBytes
     }
     return {
-      open: (path, options) => this.#file(disk.open(path, options)),
+      open: (path, options) => this.#wrapFile(disk.open(path, options)),
       exists: path => disk.exists(path),
       sizeOf: path => disk.sizeOf(path),
       list: directory => disk.list(directory),
       makeDirectory: path => disk.makeDirectory(path),
-      rename: (from, to) => removing(to, fileBytes, () => disk.rename(from, to)),
-      unlink: path => removing(path, fileBytes, () => disk.unlink(path)),
-      removeDirectory: path => removing(path, directoryBytes, () => disk.removeDirectory(path)),
+      rename: (from, to) => removeAndFree(to, fileBytes, () => disk.rename(from, to)),
+      unlink: path => removeAndFree(path, fileBytes, () => disk.unlink(path)),
+      removeDirectory: path => removeAndFree(path, directoryBytes, () => disk.removeDirectory(path)),
       syncDirectory: path => disk.syncDirectory(path),
       syncDirectorySoon: (path, done) => disk.syncDirectorySoon(path, done),
       space: directory => {
@@ -38,7 +38,7 @@ export class DiskFiller {
     }
   }
 
-  #file(file: DiskFile): DiskFile {
+  #wrapFile(file: DiskFile): DiskFile {
     return {
       get path() {
         return file.path

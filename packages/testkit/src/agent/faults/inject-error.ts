@@ -7,12 +7,12 @@ import { errorResponse, type Failure, isTopicError } from './error-response.ts'
 export type Serve = (request: Struct) => Promise<HandlerResponse<object>>
 
 export interface Injection extends Omit<Failure, 'isPerTopic'> {
-  /** Undefined: the whole request fails. */
+  /** The topic to reject. If undefined, the whole request fails. */
   readonly topic: string | undefined
   readonly names: TopicNames
 }
 
-/** A request that names no topics has no place for a topic's error: Metadata for the brokers, or an idle ShareFetch. */
+/** False for a topic-level error if the request names no topic, like a broker-only Metadata or an idle ShareFetch. */
 export function canInjectError(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
@@ -38,22 +38,24 @@ async function responseOf(request: Struct, injection: Injection, serve: Serve): 
   const { topics: path = [], results = path } = shapeOf(api.name, version)
   if (!failure.isPerTopic) return errorResponse(request, failure)
   const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
-  const rejected = errorResponse(filterAt(request, path, isRejected), failure)
+  const rejection = errorResponse(filterAt(request, path, isRejected), failure)
   if (hasShareSession(api)) {
-    const served = bodyOf(await serve(withoutEffect(request, isRejected)))
-    const others = filterAt(served, results, entry => !isRejected(entry))
-    return concatAt(others, withAcknowledgeErrors(rejected), results)
+    const servedResponse = bodyOf(await serve(withoutEffect(request, isRejected)))
+    const otherTopicsResponse = filterAt(servedResponse, results, entry => !isRejected(entry))
+    return concatAt(otherTopicsResponse, withAcknowledgeErrors(rejection), results)
   }
-  const rest = filterAt(request, path, entry => !isRejected(entry))
-  if (entriesAt(rest, path).length > 0) {
+  const remainingRequest = filterAt(request, path, entry => !isRejected(entry))
+  if (entriesAt(remainingRequest, path).length > 0) {
     // A Fetch response with an error does not wait for records.
-    const served = await serve('maxWaitMs' in rest ? { ...rest, maxWaitMs: 0 } : rest)
-    return concatAt(bodyOf(served), rejected, results)
+    const servedResponse = await serve(
+      'maxWaitMs' in remainingRequest ? { ...remainingRequest, maxWaitMs: 0 } : remainingRequest
+    )
+    return concatAt(bodyOf(servedResponse), rejection, results)
   }
-  if (api !== metadataApi) return rejected
+  if (api !== metadataApi) return rejection
   // The response still lists the brokers.
-  const served = bodyOf(await serve(rest))
-  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejected
+  const served = bodyOf(await serve(remainingRequest))
+  const { topics } = isForAllTopics(request, version) ? errorResponse(served, failure) : rejection
   return { ...served, topics }
 }
 
@@ -77,12 +79,12 @@ function withoutEffect(request: Struct, isRejected: (topic: unknown) => boolean)
 }
 
 /** ShareFetch reports the result of acknowledgements in fields of their own. ShareAcknowledge has no such fields. */
-function withAcknowledgeErrors(rejected: Struct): Struct {
-  const responses = mapPartitions(rejected, 'responses', partition => {
+function withAcknowledgeErrors(rejection: Struct): Struct {
+  const responses = mapPartitions(rejection, 'responses', partition => {
     const { errorCode, errorMessage } = partition
     return { ...partition, acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage }
   })
-  return { ...rejected, responses }
+  return { ...rejection, responses }
 }
 
 function mapPartitions(message: Struct, list: string, change: (partition: Struct, topic: Struct) => Struct): Struct[] {

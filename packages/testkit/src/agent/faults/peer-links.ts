@@ -4,17 +4,17 @@ import type { HookContext, TestHooks } from '@streambus/broker'
 
 type Sockets = Parameters<TestHooks['sockets']>[0]
 
-/** Both sides apply a partition, so each needs to close only the connections that it opened. */
+/** Simulates a network partition. Both sides apply it, so each broker closes only the connections that it opened. */
 export class PeerLinks {
   /** The inter-broker addresses of the unreachable brokers, by node id. */
-  #unreachable: ReadonlyMap<number, string> = new Map()
-  readonly #dialed = new Map<Socket, string>()
-  /** A follower moves its socket's handle to another socket, so its leader closes the connection. By node id. */
+  #unreachablePeers: ReadonlyMap<number, string> = new Map()
+  readonly #outboundSockets = new Map<Socket, string>()
+  /** Follower connections by node id. The leader closes them, as a follower moves its handle to another socket. */
   readonly #followers = new Map<number, HookContext['exchange']>()
 
-  setUnreachable(unreachable: ReadonlyMap<number, string>): void {
-    this.#unreachable = unreachable
-    for (const [socket, address] of this.#dialed)
+  setUnreachable(unreachablePeers: ReadonlyMap<number, string>): void {
+    this.#unreachablePeers = unreachablePeers
+    for (const [socket, address] of this.#outboundSockets)
       if (this.#isUnreachable(address)) socket.destroy(unreachableError(address))
     for (const [nodeId, exchange] of this.#followers) this.admitFollower(nodeId, exchange)
   }
@@ -22,7 +22,7 @@ export class PeerLinks {
   /** Called for each replica fetch. Closes the connection and returns false if the follower is unreachable. */
   admitFollower(nodeId: number, exchange: HookContext['exchange']): boolean {
     this.#followers.set(nodeId, exchange)
-    if (!this.#unreachable.has(nodeId)) return true
+    if (!this.#unreachablePeers.has(nodeId)) return true
     exchange.close('policy', 'the testkit has partitioned the network')
     return false
   }
@@ -33,18 +33,18 @@ export class PeerLinks {
       dial: address => {
         if (this.#isUnreachable(address)) return new Socket().destroy(unreachableError(address))
         const socket = sockets.dial(address)
-        this.#dialed.set(socket, address)
-        return socket.once('close', () => this.#dialed.delete(socket))
+        this.#outboundSockets.set(socket, address)
+        return socket.once('close', () => this.#outboundSockets.delete(socket))
       }
     }
   }
 
   #isUnreachable(address: string): boolean {
-    return [...this.#unreachable.values()].includes(address)
+    return [...this.#unreachablePeers.values()].includes(address)
   }
 }
 
-/** Not ECONNREFUSED, from which a broker concludes that its peer has crashed. */
+/** Builds an EHOSTUNREACH error. ECONNREFUSED would make the broker conclude that its peer has crashed. */
 function unreachableError(address: string): Error {
   return Object.assign(new Error(`connect EHOSTUNREACH ${address}`), { code: 'EHOSTUNREACH' })
 }

@@ -43,43 +43,43 @@ export class RequestFaults {
   readonly #options: RequestFaultsOptions
   /** The function that ends each running delay, with the id of its rule. */
   readonly #delays = new Map<() => void, number>()
-  /** Delays of these rules and older ones have been ended, also for requests that are still being handled. */
-  #endedUpTo = 0
-  readonly #ended = new Set<number>()
+  /** Rules with an id up to this value no longer delay responses, even for requests that are in flight. */
+  #endedUpToRuleId = 0
+  readonly #endedRuleIds = new Set<number>()
 
   constructor(options: RequestFaultsOptions) {
     this.#options = options
   }
 
   handle(handler: HookedHandler, request: Struct, context: HookContext): Response | Promise<Response> {
-    // Connection 0 is the broker's own: the console, `apply` and the agent.
+    // Connection 0 carries the broker's internal requests: those of the console, `apply` and the agent.
     if (context.session.connectionId === 0 || context.clientId === TESTKIT_CLIENT_ID) {
       return handler.handle(request, context)
     }
     const { api } = handler
-    const full = api === fetchApi ? this.#withoutSession(request as FetchRequest, context) : request
-    const entry = this.#describe(api.name as ApiName, full, context)
+    const fullRequest = api === fetchApi ? this.#withoutSession(request as FetchRequest, context) : request
+    const entry = this.#describe(api.name as ApiName, fullRequest, context)
     this.#options.log(entry)
     if (this.rules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
-    const matching = this.rules.filter(
+    const matchingRules = this.rules.filter(
       rule =>
         matches(rule, entry) &&
         (rule.kind !== 'error' || canInjectError(request, { api, version: entry.version, error: rule.error }))
     )
-    if (matching.length === 0 && !this.isIntercepted) return handler.handle(request, context)
+    if (matchingRules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     // Later requests of the connection must not overtake this one while the test process counts it.
     context.holdBack()
-    const own = api === produceApi ? withOwnRecords(request) : request
+    const retainedRequest = api === produceApi ? withCopiedRecords(request) : request
     return this.#handleWithFaults(
-      { handler, request: own, failing: api === fetchApi ? full : own, context },
+      { handler, request: retainedRequest, failing: api === fetchApi ? fullRequest : retainedRequest, context },
       entry,
-      matching
+      matchingRules
     )
   }
 
   /**
-   * The equivalent full request, which closes the session. An incremental one omits unchanged topics, and a session
-   * would be out of step with its consumer after a request that the handler saw only in part.
+   * Converts a Fetch request to a full fetch that closes its session. An incremental fetch omits unchanged topics, and
+   * the broker's session would diverge from the consumer's if the handler saw only part of a request.
    */
   #withoutSession(request: FetchRequest, context: HookContext): Struct {
     const topics = request.sessionEpoch > 0 ? this.#options.sessionTopics(request, context) : request.topics
@@ -88,14 +88,14 @@ export class RequestFaults {
 
   /** Sends the responses that one rule delays. */
   endDelay(ruleId: number): void {
-    this.#ended.add(ruleId)
+    this.#endedRuleIds.add(ruleId)
     for (const [end, id] of this.#delays) if (id === ruleId) end()
   }
 
   /** Sends the responses that this rule and all older ones delay. */
   endDelaysUpTo(ruleId: number): void {
-    this.#endedUpTo = Math.max(this.#endedUpTo, ruleId)
-    this.#ended.clear()
+    this.#endedUpToRuleId = Math.max(this.#endedUpToRuleId, ruleId)
+    this.#endedRuleIds.clear()
     for (const [end, id] of this.#delays) if (id <= ruleId) end()
   }
 
@@ -120,9 +120,9 @@ export class RequestFaults {
     }
   }
 
-  async #handleWithFaults(call: Call, entry: Entry, matching: readonly Rule[]): Promise<Response> {
+  async #handleWithFaults(call: Call, entry: Entry, matchingRules: readonly Rule[]): Promise<Response> {
     const { context } = call
-    const ids = matching.map(({ id }) => id)
+    const ids = matchingRules.map(({ id }) => id)
     // This fails only if the test process is gone, and its faults with it.
     const rules = await this.#options.host.claimFaults(ids, entry).catch(() => NONE)
     entry.faults = rules.map(({ kind }) => kind)
@@ -137,24 +137,25 @@ export class RequestFaults {
   }
 
   async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Response> {
-    const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
+    const baseOptions = { api: handler.api, version: context.apiVersion, names: this.#options.names }
     // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
-      return errorResponse(request, { ...common, error: 'NETWORK_EXCEPTION', isPerTopic: false })
+      return errorResponse(request, { ...baseOptions, error: 'NETWORK_EXCEPTION', isPerTopic: false })
     }
     // With acks=1 the handler would return before the write is committed.
     const mustCommit = request['acks'] === 1 && rules.some(({ kind }) => kind === 'dropResponse')
-    let serve: Serve = async rest => handler.handle(mustCommit ? { ...rest, acks: -1 } : rest, context)
+    let serve: Serve = async subrequest =>
+      handler.handle(mustCommit ? { ...subrequest, acks: -1 } : subrequest, context)
     for (const rule of rules.toReversed()) {
       if (rule.kind !== 'error') continue
       const next = serve
-      serve = rest => injectError(rest, { ...common, error: rule.error, topic: rule.topic }, next)
+      serve = subrequest => injectError(subrequest, { ...baseOptions, error: rule.error, topic: rule.topic }, next)
     }
     return serve(rules.some(({ kind }) => kind === 'error') ? failing : request)
   }
 
   async #delay(ruleId: number, ms: number): Promise<void> {
-    if (ruleId <= this.#endedUpTo || this.#ended.has(ruleId)) return
+    if (ruleId <= this.#endedUpToRuleId || this.#endedRuleIds.has(ruleId)) return
     const { promise, resolve } = Promise.withResolvers<void>()
     const timer = this.#options.clock.after(ms, resolve)
     this.#delays.set(resolve, ruleId)
@@ -171,8 +172,8 @@ interface RequestKeys {
   readonly v3AndBelowTransactionalId?: string
 }
 
-/** The records are views of the connection's read buffer, which is reused after the first await. */
-function withOwnRecords(request: Struct): Struct {
+/** Copies a Produce request's records out of the connection's read buffer, which is reused after the first await. */
+function withCopiedRecords(request: Struct): Struct {
   const topicData = (request as ProduceRequest).topicData.map(topic => ({
     ...topic,
     partitionData: topic.partitionData.map(({ index, records }) => ({
@@ -186,7 +187,7 @@ function withOwnRecords(request: Struct): Struct {
 export interface BrokerRequests {
   readonly entries: readonly LoggedRequest[]
   readonly dropped: number
-  /** The log has or had an entry, matching or not. */
+  /** Whether the broker has logged any request, even one that does not match the filter. */
   readonly isStarted: boolean
 }
 
@@ -194,32 +195,34 @@ export interface BrokerRequests {
 export class BrokerRequestLog {
   /** A ring buffer. */
   readonly #entries: (LoggedRequest | undefined)[] = []
-  #added = 0
-  #dropped = 0
+  #addedCount = 0
+  #droppedCount = 0
   #topicCount = 0
 
   get isStarted(): boolean {
-    return this.#added > 0
+    return this.#addedCount > 0
   }
 
   add(entry: LoggedRequest): void {
     this.#topicCount += entry.topics.length
-    while (this.#dropped < this.#added && this.#isFull()) {
-      const at = this.#dropped++ % LOGGED_REQUESTS_MAX
-      this.#topicCount -= this.#entries[at]?.topics.length ?? 0
-      this.#entries[at] = undefined
+    while (this.#droppedCount < this.#addedCount && this.#isFull()) {
+      const slot = this.#droppedCount++ % LOGGED_REQUESTS_MAX
+      this.#topicCount -= this.#entries[slot]?.topics.length ?? 0
+      this.#entries[slot] = undefined
     }
-    this.#entries[this.#added++ % LOGGED_REQUESTS_MAX] = entry
+    this.#entries[this.#addedCount++ % LOGGED_REQUESTS_MAX] = entry
   }
 
   read(filter: RequestFilter): BrokerRequests {
-    const oldest = this.#dropped % LOGGED_REQUESTS_MAX
-    const ordered = [...this.#entries.slice(oldest), ...this.#entries.slice(0, oldest)]
-    const entries = ordered.flatMap(entry => (entry !== undefined && matches(filter, entry) ? [{ ...entry }] : []))
-    return { entries, dropped: this.#dropped, isStarted: this.isStarted }
+    const oldestSlot = this.#droppedCount % LOGGED_REQUESTS_MAX
+    const orderedEntries = [...this.#entries.slice(oldestSlot), ...this.#entries.slice(0, oldestSlot)]
+    const entries = orderedEntries.flatMap(entry =>
+      entry !== undefined && matches(filter, entry) ? [{ ...entry }] : []
+    )
+    return { entries, dropped: this.#droppedCount, isStarted: this.isStarted }
   }
 
   #isFull(): boolean {
-    return this.#added - this.#dropped >= LOGGED_REQUESTS_MAX || this.#topicCount > LOGGED_TOPICS_MAX
+    return this.#addedCount - this.#droppedCount >= LOGGED_REQUESTS_MAX || this.#topicCount > LOGGED_TOPICS_MAX
   }
 }
